@@ -60,10 +60,13 @@ fn the_owner_of_the_folder_and_a_later_group_can_read_a_secret() {
         "file /srv/token: {content: SECRET(canary)}",
         "user bob: {}",
         "file /home/bob/.pgpass: {content: SECRET(canary)}",
+        "'setting /srv/old/with-mode: password': {value: SECRET(canary), create: yes}",
+        "file /srv/old/with-mode: {mode: '0600'}",
     ];
     story.declare_resources(1, &entries).apply(&["owner  news"]);
     story.check("cd /srv; is 'news:600 mail:600 root:600 mail:600' sh -c 'stat -c %U:%a new/config old/config old/of-root old/edited | xargs'");
 
+    story.check("is root:600 stat -c %U:%a /srv/old/with-mode");
     story.check("is canary runuser -u bob cat /home/bob/.pgpass");
 
     entries[5] = "file /srv/token: {content: SECRET(canary), group: mail}";

@@ -6,7 +6,7 @@ mod requests;
 mod secret_files;
 
 pub use read_values::DesiredSnapshot;
-pub use secret_files::find_secret_file;
+pub use secret_files::{DeclaredAccess, find_secret_file};
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::{EarlierName, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};

@@ -65,7 +65,7 @@ pub use takeover::{MissingPreview, SettingValues, SettingsPreview, Takeover};
 use crate::resource::{ChangeNote, to_membership_id};
 use crate::rules::ConsentFlag;
 use review::PlanReview;
-use std::collections::{BTreeSet, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, Problem, problem::ProblemKind, shell};
 
@@ -283,6 +283,12 @@ impl Operation {
 impl NodePlan {
     pub fn find_operation(&self, id: usize) -> Option<&Operation> {
         self.operations.get(id.checked_sub(1)?)
+    }
+
+    /// The position of each resource's first operation.
+    pub fn index_operations(&self) -> HashMap<ResourceId, usize> {
+        let operations = self.operations.iter().enumerate().rev();
+        operations.flat_map(|(at, operation)| operation.resources.iter().map(move |id| (id.clone(), at))).collect()
     }
 
     pub fn changes(&self, id: &ResourceId) -> bool {

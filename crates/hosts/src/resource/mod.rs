@@ -71,7 +71,9 @@ pub use kind::{
 pub use kinds::{KINDS, find_kind};
 pub use machine::reboot::MachineRestart;
 pub use node_text::named_secrets::cover_named_secrets;
-pub use node_text::private_lines::{cover_possible_secrets, is_open_file, is_readable_by_all, list_wanted_lines};
+pub use node_text::private_lines::{
+    cover_possible_secrets, is_open_file, is_readable_by_all, list_wanted_lines, list_written_lines,
+};
 pub use originals::{FoundFile, ReplacedFile};
 pub use packages::openpgp_key::PublicKeys;
 pub use packages::package_tool::PackageTool;

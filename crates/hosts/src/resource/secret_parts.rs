@@ -18,6 +18,8 @@ pub struct SecretParts {
     has_private_key: bool,
     /// True if another resource writes a secret into the same file.
     shares_file_with_secret: bool,
+    /// True if a `file` declares the owner, the group or the mode of that file.
+    pub has_declared_access: bool,
 }
 
 /// A secret that a resource cannot hide from the other users of the node.
@@ -37,8 +39,8 @@ impl SecretParts {
         SecretParts { has_private_key: true, ..SecretParts::default() }
     }
 
-    pub fn for_shared_file() -> SecretParts {
-        SecretParts { shares_file_with_secret: true, ..SecretParts::default() }
+    pub fn for_shared_file(has_declared_access: bool) -> SecretParts {
+        SecretParts { shares_file_with_secret: true, has_declared_access, ..SecretParts::default() }
     }
 
     /// The parts in which `own` differs from the same declaration with other secrets.
@@ -77,6 +79,7 @@ impl SecretParts {
             values: self.values.union(&other.values).cloned().collect(),
             has_private_key: self.has_private_key || other.has_private_key,
             shares_file_with_secret: self.shares_file_with_secret || other.shares_file_with_secret,
+            has_declared_access: self.has_declared_access || other.has_declared_access,
         }
     }
 

@@ -9,8 +9,8 @@ use crate::resource::node_memory::{NodeMemory, PublicLines};
 use crate::resource::node_text::named_secrets::cover_named_secrets;
 use crate::resource::services::unit;
 use crate::resource::{
-    ActionCode, FactRequest, Facts, OperationVerb, Resource, SecretParts, add_secret_parts, is_open_file,
-    list_wanted_lines,
+    ActionCode, FactRequest, Facts, OperationVerb, Resource, ResourceChange, SecretParts, add_secret_parts,
+    is_open_file, list_wanted_lines,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -25,26 +25,42 @@ pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
     resource.claim().map(|(path, _)| path)
 }
 
+/// The resources that declare the owner, the group or the mode of a path.
+pub struct DeclaredAccess<'a>(BTreeMap<&'a str, &'a dyn Resource>);
+
+impl<'a> DeclaredAccess<'a> {
+    pub fn collect(resources: impl Iterator<Item = &'a Arc<dyn Resource>>) -> DeclaredAccess<'a> {
+        let declaring = resources.filter(|resource| declares_any(&***resource, &["owner", "group", "mode"]));
+        DeclaredAccess(declaring.filter_map(|resource| Some((resource.claim()?.0, &**resource))).collect())
+    }
+
+    pub fn find_mode(&self, path: &str) -> Option<&'a dyn Resource> {
+        self.0.get(path).copied().filter(|resource| declares_any(*resource, &["mode"]))
+    }
+}
+
+fn declares_any(resource: &dyn Resource, attributes: &[&str]) -> bool {
+    attributes.iter().any(|attribute| resource.declaration().attributes.get(attribute).is_some())
+}
+
 /// Makes a new file private, whichever of its resources creates it.
 pub(super) fn close_shared_files(inputs: &mut [ModuleInput]) {
-    let resources = inputs.iter().flat_map(|input| &input.resources);
-    let paths: BTreeSet<String> = resources.filter_map(|one| find_secret_file(&**one)).map(str::to_owned).collect();
+    let resources = || inputs.iter().flat_map(|input| &input.resources);
+    let declared_access = DeclaredAccess::collect(resources());
+    let secret_files: BTreeMap<String, SecretParts> = resources()
+        .filter_map(|resource| find_secret_file(&**resource))
+        .map(|path| (path.to_owned(), SecretParts::for_shared_file(declared_access.0.contains_key(path))))
+        .collect();
 
     for resource in inputs.iter_mut().flat_map(|input| &mut input.resources) {
-        let is_beside_secret = resource.claim().is_some_and(|(path, _)| paths.contains(path));
-        if is_beside_secret && find_secret_file(&**resource).is_none() {
-            *resource = add_secret_parts(resource, &SecretParts::for_shared_file());
+        let Some(parts) = resource.claim().and_then(|(path, _)| secret_files.get(path)) else { continue };
+        if resource.as_edit().is_some() || find_secret_file(&**resource).is_none() {
+            *resource = add_secret_parts(resource, parts);
         }
     }
 }
 
 impl DesiredState {
-    /// The resource of this path that has the attribute.
-    pub fn find_declaring(&self, path: &str, attribute: &str) -> Option<&Arc<dyn Resource>> {
-        let mut owners = self.resources().filter(|one| one.claim().is_some_and(|(claimed, _)| claimed == path));
-        owners.find(|owner| owner.declaration().attributes.get(attribute).is_some())
-    }
-
     /// A private folder anywhere above a file hides it.
     pub(super) fn request_folders_of_secrets(&self) -> impl Iterator<Item = FactRequest> {
         let paths = self.resources().filter_map(|resource| find_secret_file(&**resource));
@@ -53,29 +69,23 @@ impl DesiredState {
 
     /// Makes sure that no file is open when it gets a secret. The review judges the existing files that have no `mode`.
     pub(super) fn guard_secret_files(&self, plan: &mut NodePlan, facts: &Facts) {
+        let declared_access = DeclaredAccess::collect(self.resources());
+        let positions = plan.index_operations();
+
         for resource in self.resources().filter(|resource| resource.kind() != unit::KIND.name) {
             let Some(path) = find_secret_file(&**resource) else { continue };
+            let Some(&writing) = positions.get(&resource.id()) else { continue };
+            let Some(change) = plan.operations.get_mut(writing).map(|operation| &mut operation.change) else {
+                continue;
+            };
 
-            match self.find_declaring(path, "mode") {
-                Some(with_mode) => set_mode_first(plan, path, &**resource, &**with_mode),
+            match declared_access.find_mode(path) {
+                Some(with_mode) if positions.get(&with_mode.id()).is_some_and(|closing| writing < *closing) => {
+                    set_mode_first(change, path, with_mode);
+                }
+                Some(_) => {}
                 None if is_open_file(path, facts) => {}
-                None => self.refuse_brought_file(plan, path, &**resource),
-            }
-        }
-    }
-
-    /// Lets the node refuse an open file that an earlier operation has brought.
-    fn refuse_brought_file(&self, plan: &mut NodePlan, path: &str, writer: &dyn Resource) {
-        let has_reader = ["owner", "group"].iter().any(|key| self.find_declaring(path, key).is_some());
-
-        for operation in plan.operations.iter_mut().filter(|one| one.resources.contains(&writer.id())) {
-            let change = &mut operation.change;
-            // A new file gets its mode, unless a script first looks for an existing file.
-            if change.verb != OperationVerb::Create || matches!(change.action.code, ActionCode::Script(_)) {
-                change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
-            }
-            if change.verb == OperationVerb::Create && !has_reader {
-                change.closed_file = Some(path.to_owned());
+                None => refuse_brought_file(change, path, declared_access.0.contains_key(path)),
             }
         }
     }
@@ -123,17 +133,21 @@ impl DesiredState {
     }
 }
 
-/// If the plan sets the mode only after the secret is written, the file gets that mode before.
-fn set_mode_first(plan: &mut NodePlan, path: &str, writer: &dyn Resource, with_mode: &dyn Resource) {
-    let find_operation =
-        |resource: &dyn Resource| plan.operations.iter().position(|one| one.resources.contains(&resource.id()));
-    let (Some(writing), Some(closing)) = (find_operation(writer), find_operation(with_mode)) else { return };
+/// Gives the file its mode before it gets the secret, for a plan that would set the mode only later.
+fn set_mode_first(change: &mut ResourceChange, path: &str, with_mode: &dyn Resource) {
+    if let Some(mode) = with_mode.wanted().get("mode").and_then(PlainValue::as_str) {
+        change.preparation += &(shell::join(["set_mode_if_present", path, mode]) + "\n");
+    }
+}
 
-    if writing < closing
-        && let Some(mode) = with_mode.wanted().get("mode").and_then(PlainValue::as_str)
-        && let Some(operation) = plan.operations.get_mut(writing)
-    {
-        operation.change.preparation += &(shell::join(["set_mode_if_present", path, mode]) + "\n");
+/// Lets the node refuse an open file that an earlier operation has brought.
+fn refuse_brought_file(change: &mut ResourceChange, path: &str, has_reader: bool) {
+    // A new file gets its mode, unless a script first looks for an existing file.
+    if change.verb != OperationVerb::Create || matches!(change.action.code, ActionCode::Script(_)) {
+        change.preparation += &format!("refuse_open_file {}\n", shell::quote(path));
+    }
+    if change.verb == OperationVerb::Create && !has_reader {
+        change.closed_file = Some(path.to_owned());
     }
 }
 

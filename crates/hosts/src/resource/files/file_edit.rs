@@ -133,7 +133,7 @@ impl FileEdit {
         let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
 
         let mut change = self.change(resource, &found, real, before, after);
-        if fresh && self.new_file_mode != 0o644 {
+        if fresh && self.new_file_mode != 0o644 && !resource.declaration().secrets.has_declared_access {
             file_access::give_to_folder_owner(&mut change, real, &found, facts);
         }
         Ok(vec![ResourceChange {

@@ -89,6 +89,14 @@ pub fn list_wanted_lines(resource: &dyn Resource, facts: &Facts) -> BTreeSet<Str
     known.flat_map(|text| String::from_utf8_lossy(&text).lines().map(str::to_owned).collect::<Vec<_>>()).collect()
 }
 
+/// The lines that a file, a unit or an edit writes. Those of a whole file are in their order.
+pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
+    match resource.hashed_contents().first().filter(|_| resource.as_edit().is_none()) {
+        Some(content) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),
+        None => Vec::from_iter(list_wanted_lines(resource, facts)),
+    }
+}
+
 /// True if all users of the node can read the files of a resource. Folders without facts count as readable.
 pub fn is_readable_by_all(resource: &dyn Resource, facts: &Facts) -> bool {
     let requests = resource.requests();

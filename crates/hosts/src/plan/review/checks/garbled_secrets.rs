@@ -1,53 +1,65 @@
 //! Finds the secrets that a program would get with other characters, because systemd or cron takes some of them for syntax.
 
+use crate::plan::desired_state::{ModuleState, find_secret_file};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{list_wanted_lines, services::cron};
+use crate::resource::{list_wanted_lines, list_written_lines, services::cron};
 use crate::rules::Rule;
+use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, shell};
 
 const REMEDY: &str = r#"put the value in single quotes. If the secret has one itself, use a `template` with `"{{ NAME | replace('\\', '\\\\') | replace('"', '\\"') }}"`"#;
 
 pub(super) fn check_environment_files(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let environment_files = LazyCell::new(|| list_environment_files(input));
+    let operations = LazyCell::new(|| input.plan.index_operations());
     let mut concerns = Vec::new();
-    let mut environment_files = None;
-    let secret_writers = input.desired.resources().filter(|resource| resource.declaration().secrets.is_written());
-    let secret_writers = BTreeSet::from_iter(secret_writers.map(|resource| resource.id()));
 
-    for operation in &input.plan.operations {
-        let Some(text) = &operation.change.diff.text else { continue };
-        let Some(part) = input.desired.parts.iter().find(|part| part.name == operation.module) else { continue };
-        let has_secret = |id: &_| secret_writers.contains(id);
-        let Some(file) = operation.change.replaces.first().filter(|_| operation.resources.iter().any(has_secret))
-        else {
-            continue;
-        };
-        if !environment_files.get_or_insert_with(|| list_environment_files(input)).contains(&file.path) {
-            continue;
-        }
+    for part in &input.desired.parts {
+        for resource in &part.resources {
+            let Some(path) = find_secret_file(&**resource) else { continue };
+            let Some(operation) = operations.get(&resource.id()).and_then(|at| input.plan.operations.get(*at)) else {
+                continue;
+            };
+            if !environment_files.contains(path) {
+                continue;
+            }
 
-        let new_lines = text.after.lines().filter(|line| !text.before.lines().any(|old| old == *line));
-        for (name, written) in new_lines.filter_map(|line| line.split_once('=')) {
-            let value = read_value(written);
-            let is_changed = value != written.trim() && !is_only_quoted(written.trim(), &value);
-            let is_intact = || part.config.list_secrets().iter().any(|secret| value.contains(secret.trim()));
-            let is_name = !name.trim_start().starts_with(['#', ';']) && !part.has_secret_in(name);
-
-            if is_name && is_changed && part.has_secret_in(written) && !is_intact() {
-                let problem = Problem::new(format!(
-                    "systemd would change the secret of `{}` in {}, because it has a backslash or a quote",
-                    name.trim(),
-                    file.path
-                ))
-                .help(REMEDY);
-                concerns.push(Concern::new(
-                    Rule::GarbledSecret,
-                    input.name_node(Problem { place: operation.place, ..problem }),
-                ));
+            let old_text = operation.change.diff.text.as_ref().map_or("", |text| &text.before);
+            let old_lines = BTreeSet::from_iter(old_text.lines());
+            for line in list_written_lines(&**resource, input.facts) {
+                let Some(name) = find_garbled_variable(part, &line).filter(|_| !old_lines.contains(&*line)) else {
+                    continue;
+                };
+                let what = format!(
+                    "systemd would change the secret of `{name}` in {path}, because it has a backslash or a quote"
+                );
+                let problem = Problem { place: operation.place, ..Problem::new(what).help(REMEDY) };
+                concerns.push(Concern::new(Rule::GarbledSecret, input.name_node(problem)));
             }
         }
     }
     concerns
+}
+
+/// The variable that this line of an environment file sets, if systemd would read a secret in it with other characters.
+fn find_garbled_variable<'a>(part: &ModuleState, line: &'a str) -> Option<&'a str> {
+    let (name, written) = line.split_once('=')?;
+    let (name, written) = (name.trim(), written.trim());
+    if name.starts_with(['#', ';']) || part.has_secret_in(name) || !part.has_secret_in(written) {
+        return None;
+    }
+
+    let value = read_value(written);
+    if value == written || is_only_quoted(written, &value) {
+        return None;
+    }
+
+    // A secret that a template has escaped is in the value, but not in the line.
+    let secrets = part.config.list_secrets();
+    let (intact, others): (Vec<&str>, Vec<&str>) =
+        secrets.iter().map(|secret| secret.trim()).partition(|secret| value.contains(secret));
+    (intact.is_empty() || others.iter().any(|secret| written.contains(secret))).then_some(name)
 }
 
 /// suil cannot tell a secret's `\%` from the escape that people write in `date +\%F`.

@@ -1,21 +1,22 @@
 //! Finds the secrets that all users of the node can read. A new one is refused. One that is there already is named, and may be
 //! rotated, because suil cannot tell which program would lose its access.
 
-use crate::plan::desired_state::{ModuleState, find_secret_file};
+use crate::plan::desired_state::{DeclaredAccess, ModuleState, find_secret_file};
 use crate::plan::node_memory::{AppliedNote, NodeMemory, name_path_subject, name_subject};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{OperationVerb, PublicSecret, Resource, ResourceChange, is_open_file, list_wanted_lines};
+use crate::resource::{OperationVerb, PublicSecret, Resource, ResourceChange, is_open_file, list_written_lines};
 use crate::rules::Rule;
 use suil_base::core::{Mask, Problem, secret_shapes::find_private_keys};
 
 const PLACEHOLDER: &str = "‹secret";
 
 pub(super) fn check_secrets(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let declared_access = DeclaredAccess::collect(input.desired.resources());
     let mut concerns = Vec::new();
 
     for part in &input.desired.parts {
         for resource in part.resources.iter().filter(|resource| !resource.declaration().secrets.is_empty()) {
-            let search = SecretSearch { input, part, resource: &**resource };
+            let search = SecretSearch { input, declared_access: &declared_access, part, resource: &**resource };
             concerns.extend(search.find_public_secret().map(|secret| search.build_concern(secret)));
         }
     }
@@ -24,6 +25,7 @@ pub(super) fn check_secrets(input: &ReviewInput<'_>) -> Vec<Concern> {
 
 struct SecretSearch<'a> {
     input: &'a ReviewInput<'a>,
+    declared_access: &'a DeclaredAccess<'a>,
     part: &'a ModuleState,
     resource: &'a dyn Resource,
 }
@@ -53,7 +55,7 @@ impl SecretSearch<'_> {
         } else {
             format!("the {}", self.resource.kind())
         };
-        (is_open_file(path, self.input.facts) && self.input.desired.find_declaring(path, "mode").is_none()).then(|| PublicSecret {
+        (is_open_file(path, self.input.facts) && self.declared_access.find_mode(path).is_none()).then(|| PublicSecret {
             whereabouts: format!("in {path}, which all users can read"),
             remedy: format!(
                 "give {owner} a `mode`: \"0600\" with the `owner`, or \"0640\" with the `group` of the program that reads it. \"0644\" keeps it open"
@@ -63,10 +65,7 @@ impl SecretSearch<'_> {
 
     /// The keys of the unit's settings that have a secret, and its comments that have one.
     fn list_secret_settings(&self) -> Vec<String> {
-        let lines = match self.resource.hashed_contents().first().filter(|_| self.resource.as_edit().is_none()) {
-            Some(content) => Vec::from_iter(String::from_utf8_lossy(content).lines().map(str::to_owned)),
-            None => Vec::from_iter(list_wanted_lines(self.resource, self.input.facts)),
-        };
+        let lines = list_written_lines(self.resource, self.input.facts);
 
         let mut keys = Vec::new();
         for setting in lines.split_inclusive(|line| !line.trim_end().ends_with('\\')) {

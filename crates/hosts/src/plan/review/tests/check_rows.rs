@@ -173,6 +173,20 @@ const ROWS: &[CheckRow] = &[
              unit shop.service: {{content: \"[Service]\\nEnvironmentFile=-/srv/a\"}}\n"
         ))
     }),
+    (Rule::GarbledSecret, "systemd would change the secret of `LOGIN` in /srv/a", |fires| {
+        let line = choose(fires, "LOGIN={vars.user}:{vars.pw}", "LOGIN='{vars.user}:{vars.pw}'");
+        ReviewCase::with_data(&format!(
+            "modules: [resources]\nvars: {{user: SECRET, pw: ESCAPED}}\nresources:\n  file /srv/a: {{content: !TEXT \"{line}\"}}\n  \
+             unit shop.service: {{content: \"[Service]\\nEnvironmentFile=-/srv/a\"}}\n"
+        ))
+    }),
+    (Rule::GarbledSecret, "systemd would change the secret of `HIDDEN` in /srv/a", |fires| {
+        let line = choose(fires, "HIDDEN={vars.pw}", "HIDDEN='{vars.pw}'");
+        ReviewCase::with_data(&format!(
+            "modules: [resources]\nvars: {{pw: ESCAPED}}\nresources:\n  file /srv/a: {{content: !TEXT \"{line}\", diff: no}}\n  \
+             unit shop.service: {{content: \"[Service]\\nEnvironmentFile=-/srv/a\"}}\n"
+        ))
+    }),
     (Rule::GarbledSecret, "cron `a` would lose a backslash", |fires| {
         let job = "cron a: {schedule: '@daily', command: !TEXT 'echo {vars.pw} \\%'}";
         let secret = choose(fires, "ESCAPED", "SECRET");
