@@ -96,6 +96,25 @@ fn workers_and_jobs_switch_and_go_back_with_their_release() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_worker_behind_a_launcher_gets_its_signal_and_its_time() {
+    let mut shop = Shop::new(&[NODE]);
+    let fields = format!("{SERVE}, shared: [uploads], workers: [{{name: mail, run: sh launch, stop_timeout: 1m}}]");
+
+    // Like npm, the launcher ends at SIGTERM and passes nothing on.
+    // On purpose: the worker's job must last beyond the signal.
+    let work =
+        "trap stop=1 TERM; touch uploads/begun; until [ $stop ]; do sleep 0.1; done; sleep 1; touch uploads/finished";
+    shop.publish("v1", &format!("mkdir uploads && echo 'sh work; true' >launch && echo '{work}' >work"));
+    shop.apply(&fields, NODE).expect(0);
+    wait_for_success(NODE, "test -e /var/lib/shop/uploads/begun");
+
+    shop.publish("v2", "true");
+    shop.apply(&fields, NODE).expect(0);
+    assert_eq!(run_on_node(NODE, "ls /var/lib/shop/uploads"), "begun\nfinished\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_one_off_command_has_the_user_and_the_variables_of_the_service() {
     let mut shop = Shop::new(&[NODE]);
     let secret = shop.encrypt("canary \"$(id)\" `a` \\ 'b'");

@@ -1,6 +1,6 @@
 load("health.star", "format_health_url")
 load("release.star", "find_ssh_server")
-load("units.star", "add_exec", "add_worker_exec", "name_process")
+load("units.star", "add_exec", "name_process")
 
 # dash or bash, which starts the program, changes or drops these variables.
 SHELL_VARIABLES = """_ IFS LINENO OLDPWD OPTERR OPTIND PPID PS1 PS2 PS4 PWD RANDOM SRANDOM SHELLOPTS SHLVL HISTCMD
@@ -41,11 +41,6 @@ def check_start(item):
         fail("apps: `%s` has a `start_timeout`, expected `health` to wait for" % item.name)
     if item.socket and "exec " not in add_exec(item.run):
         fail("apps: `%s` has a `socket`, expected `exec` before the server's program in `run`" % item.name)
-
-    # A shell would not pass SIGTERM on, and the worker would be killed in the middle of its job.
-    for worker in item.workers:
-        if "exec " not in add_worker_exec(worker.run):
-            fail("apps: the worker `%s` is not a single program, expected `exec` before its last command" % worker.name)
 
 def check_variables(item):
     for name in list(item.environment) + list(item.secrets):
