@@ -46,7 +46,7 @@ fn advice_keeps_the_options_of_the_run() {
 #[test]
 fn a_repaired_node_gets_the_hooks_that_put_it_back_into_service() {
     let sandbox = create_workspace();
-    let hook = "after_batch: [sh, -c, 'echo $SUIL_OUTCOME $SUIL_HEALTH >>outcomes']\n";
+    let hook = "after_batch: [sh, -c, 'echo $SUIL_OUTCOME $SUIL_HEALTH $SUIL_NODES/$SUIL_BROKEN_NODES >>outcomes']\n";
     sandbox.write("data/roles/demo.yaml", &format!("modules: [demo, checks]\n{hook}"));
     sandbox.module("demo", "", "def resources(config):\n    return [file('@/new')]\n");
     sandbox.write_node_file("app.conf", "bad");
@@ -57,7 +57,7 @@ fn a_repaired_node_gets_the_hooks_that_put_it_back_into_service() {
         sandbox.apply(&["--confirm"]).expect(0);
     }
     let outcomes = sandbox.read("outcomes").replace(NODE, "n").replace('"', "");
-    assert_eq!(outcomes, "{n:failed} {n:broken}\n{n:done} {n:works}\n");
+    assert_eq!(outcomes, "{n:failed} {n:broken} /n\n{n:done} {n:works} n/\n");
 }
 
 #[test]

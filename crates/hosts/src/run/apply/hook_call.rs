@@ -4,7 +4,7 @@ use crate::catalogue::BatchHook;
 use crate::node::{CommandResult, LocalCommand};
 use crate::plan::HookGroup;
 use crate::run::HostRunner;
-use crate::run::node_outcome::NodeOutcome;
+use crate::run::node_outcome::{NodeHealth, NodeOutcome};
 use crate::run::observer::HostRunEvent;
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -57,11 +57,16 @@ impl HookCall<'_> {
     }
 
     fn variables(&self) -> Vec<(&'static str, String)> {
-        let hosts = self.group.nodes.iter().map(|node| self.hosts.get(*node).map_or(*node, String::as_str));
+        // A hook that puts its nodes back into service must not get a broken one.
+        let is_broken =
+            |node: &&str| self.outcomes.and_then(|all| all.get(*node)?.health()) == Some(NodeHealth::Broken);
+        let (broken_nodes, nodes): (Vec<&str>, Vec<&str>) = self.group.nodes.iter().copied().partition(is_broken);
+
+        let hosts = nodes.iter().map(|node| self.hosts.get(*node).map_or(*node, String::as_str));
         let record = std::path::absolute(self.record);
         let mut variables = vec![
             ("SUIL_HOOK", self.name.to_owned()),
-            ("SUIL_NODES", self.group.nodes.join(" ")),
+            ("SUIL_NODES", nodes.join(" ")),
             ("SUIL_HOSTS", hosts.collect::<Vec<_>>().join(" ")),
             ("SUIL_ROLES", self.group.roles.join(" ")),
             ("SUIL_BATCH", self.batch.to_string()),
@@ -74,6 +79,7 @@ impl HookCall<'_> {
                     |node: &&str| Some(((*node).to_owned(), PlainValue::from(name_result(outcomes.get(*node)?)?)));
                 self.group.nodes.iter().filter_map(entry).collect::<PlainValue>().to_json_line()
             };
+            variables.push(("SUIL_BROKEN_NODES", broken_nodes.join(" ")));
             variables.push(("SUIL_OUTCOME", describe(|outcome| Some(outcome.as_str()))));
             variables.push(("SUIL_HEALTH", describe(|outcome| Some(outcome.health()?.as_str()))));
         }
