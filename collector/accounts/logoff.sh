@@ -41,7 +41,7 @@ user_lock() {
         if [ ! -e "$go_home/.ssh/$go_keys" ] && [ ! -L "$go_home/.ssh/$go_keys" ]; then continue; fi
         keep_for_undo "$go_home/.ssh/$go_keys" "$go_home/.ssh/$go_keys.removed"
         go_beside "$go_home/.ssh/$go_keys" || exit 1
-        mv -f -- "$entry" "$entry.removed" || exit 1
+        if [ -s "$entry" ]; then mv -f -- "$entry" "$entry.removed"; else rm -f -- "$entry"; fi || exit 1
         cd /
     done
 }

@@ -1,5 +1,5 @@
 # shellcheck shell=sh disable=SC2154
-# (common/base.sh sets lib_newline.)
+# (common/base.sh sets lib_newline, and facts/unfinished.sh sets command_note.)
 # The guards of a command, `creates`, `unless` and `only_if`: they run for the plan, and again right before the command.
 
 # no_longer_needed WHY: ends the operation, which has changed nothing. suil recognises this by the line and the status.
@@ -25,6 +25,17 @@ ask_again() {
     unless* | only_if0) ;;
     *) no_longer_needed "\`$2\` fails" ;;
     esac
+}
+
+# note_command_start KEY: the note stays unless this shell ends successfully. A command may be the repair of a full disk, so it also runs
+# without one.
+note_command_start() {
+    is_unfinished_command "$1" || :
+    [ -n "$command_note" ] || return 0
+    { make_state_folder "${command_note%/*}" && true >|"$command_note"; } 2>/dev/null || return 0
+
+    trap 'if [ $? = 0 ]; then rm -f -- "$command_note"; else echo failed 2>/dev/null >|"$command_note" || :; fi' EXIT
+    trap 'exit 1' HUP INT TERM
 }
 
 # number_commands SCRIPT: prints a script that does the same, and that names the lines of the command at which it fails. sh has no

@@ -1,7 +1,7 @@
 # shellcheck shell=sh disable=SC2154
 # Reads the health checks, and the services that run. The session sets suil_folder.
 # Each answer is a line with the number of the check, an address if the check has several, and the result, separated by tabs.
-# A request may take `health_limit` seconds.
+# A request may take `health_limit` seconds. If `health_only` is set, only the subjects on its lines are asked, one at a time.
 
 # health_test NUMBER TEST: the result is `works`, or `fails` and the last line of the test. It gets ten seconds.
 health_test() {
@@ -71,6 +71,12 @@ health_urls() {
         cd / && eval "$2" 2>/dev/null </dev/null
     ) || :
     [ -n "$health_list" ] || return 0
+    if [ -n "${health_only:-}" ]; then
+        printf '%s\n' "$health_list" | while read -r health_line health_address; do
+            ! health_asks "$health_line" || printf '%s\t%s\t%s\n' "$1" "$health_line" "$(request_status "$health_line" "$health_address")"
+        done
+        return 0
+    fi
     if need curl && health_share_curl "$1"; then return 0; fi
 
     printf '%s\n' "$health_list" | {
@@ -82,6 +88,11 @@ health_urls() {
         done
         wait
     }
+}
+
+# health_asks TEXT: true unless only other subjects than those with this text are asked.
+health_asks() {
+    case ${health_only:-$1} in *"$1"*) ;; *) return 1 ;; esac
 }
 
 # health_probes NUMBER SCRIPT: each line that the script prints is a subject, a tab and its result. It runs beside the
@@ -145,7 +156,7 @@ request_status() {
 }
 
 # list_services [UNIT…]: prints all services that run, and these units, as systemd does. Then it prints `StopJob=UNIT` for each of
-# them that systemd has stopped, `CleanExit=UNIT` for each that it has restarted after a successful exit, `Uptime=SECONDS`, and
+# them that systemd has stopped, `CleanExit=UNIT` for each that it has restarted after a successful exit, `Age=UNIT SECONDS`, and
 # `Listener=ADDRESS [PID UNIT]` for each TCP port and `Peer=ADDRESS UNIT` for each outgoing connection, in the form of /proc/net/tcp.
 list_services() {
     [ -d /run/systemd/system ] || return 0
@@ -156,13 +167,30 @@ list_services() {
 
 list_unit_states() {
     list_units=$(systemctl show -p Id,Names,ActiveState,SubState,Result,ExecMainCode,NRestarts,UnitFileState,MainPID,KillMode \
-        -p TriggeredBy,PartOf,Requires,BindsTo,Conflicts,ConflictedBy,Restart,ExecMainStartTimestampMonotonic \
+        -p TriggeredBy,PartOf,Requires,BindsTo,Conflicts,ConflictedBy,Restart \
         --state=running -- '*.service' "$@") || :
     printf '%s\n\n' "$list_units"
 
     case $list_units in *ActiveState=inactive*) printf '%s\n\n' "$list_units" | list_stop_jobs ;; esac
     case $list_units in *NRestarts=[1-9]*) printf '%s\n\n' "$list_units" | list_clean_exits ;; esac
-    if read -r list_uptime _ </proc/uptime; then printf 'Uptime=%s\n' "$list_uptime"; fi
+    printf '%s\n\n' "$list_units" | list_ages
+}
+
+# As print_process_age, for the main process of each unit.
+list_ages() {
+    awk -F = '
+        function read_start(pid, file, line, fields) {
+            file = "/proc/" pid "/stat"
+            if ((getline line <file) <= 0) return -1
+            close(file)
+            sub(/.*\) /, "", line)
+            split(line, fields, " ")
+            return fields[20]
+        }
+        BEGIN { now = read_start("self") }
+        NF { value[$1] = $2 }
+        !NF && value["MainPID"] > 0 && (start = read_start(value["MainPID"])) >= 0 { print "Age=" value["Id"], (now - start) / 100 }
+        !NF { split("", value) }'
 }
 
 list_clean_exits() {

@@ -98,6 +98,14 @@ check_digest() {
     if [ "${fetch_sum%% *}" != "$2" ]; then fail "$3 has the sha256 ${fetch_sum%% *}, expected $2"; fi
 }
 
+# check_download URL SHA256 [HEADERS]: fails unless the address has this content. The private folder may be in memory.
+check_download() {
+    download_staged=$(mktemp /var/tmp/suil-download.XXXXXX) || exit 1
+    trap 'rm -f -- "$download_staged"' EXIT
+    trap 'exit 1' HUP INT TERM
+    fetch_checked "$1" "$download_staged" "$2" "${3:-}"
+}
+
 # download_file TARGET OWNER GROUP MODE URL SHA256 [HEADERS]
 download_file() {
     go_beside "$1" || exit 1

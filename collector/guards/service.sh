@@ -72,9 +72,8 @@ suil_see_last_life() {
 
 # suil_see_loop: detects a service that ended several times, the last time less than a minute ago.
 suil_see_loop() {
-	read -r suil_until _ </proc/uptime || return 0
-	suil_get_second ActiveEnterTimestampMonotonic
-	[ "$((${suil_until%%.*} - suil_second))" -ge 60 ] || [ "$suil_watched" -gt 30 ] || suil_watched=30
+	service_get MainPID
+	[ "$(print_process_age "${service_value:-0}")" -ge 60 ] || [ "$suil_watched" -gt 30 ] || suil_watched=30
 }
 
 # suil_get_second PROPERTY: sets suil_second to this time of the unit in full seconds.

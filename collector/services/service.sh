@@ -111,6 +111,30 @@ reschedule_timer() {
     systemctl enable --now -- "$1"
 }
 
+# restart_timer_without_run UNIT: systemd runs the job at once if a time after the boot has passed, and counts an interval only from a run.
+# So the timer elapses once while a condition skips its job.
+restart_timer_without_run() (
+    timer_name=$1 timer_job=${1%.timer}.service timer_folder=/run/systemd/system
+    trap 'rm -f -- "$timer_folder/$timer_name.d/suil-skip.conf" "$timer_folder/$timer_job.d/suil-skip.conf"; systemctl daemon-reload' EXIT
+    trap 'exit 1' HUP INT TERM
+    mkdir -p -- "$timer_folder/$1.d" "$timer_folder/$timer_job.d"
+    printf '%s\n' '[Unit]' 'ConditionPathExists=!/' >|"$timer_folder/$timer_job.d/suil-skip.conf"
+    printf '%s\n' '[Timer]' OnActiveSec=0 AccuracySec=1us RandomizedDelaySec=0 >|"$timer_folder/$1.d/suil-skip.conf"
+    systemctl daemon-reload
+    systemctl restart -- "$1"
+
+    timer_tries=100
+    while [ "$((timer_tries -= 1))" -gt 0 ]; do
+        # The start of the job must have been tried, unless an earlier one is still at work.
+        if [ "$(systemctl show --value -p LastTriggerUSecMonotonic -- "$1")" != 0 ]; then
+            service_show "$timer_job"
+            if service_has Job= || service_has ActiveState=activating; then exit 0; fi
+        fi
+        sleep 0.1
+    done
+    fail "$1 does not elapse"
+)
+
 # service_know UNIT: reads the state of the unit before an operation, with one call for all who need it.
 service_known=''
 service_know() {

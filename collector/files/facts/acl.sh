@@ -45,6 +45,18 @@ acl_set() {
     setfacl -m "$2$3:$acl_number:$5${acl_mask:+,$2mask::$((acl_mask | $5))}" -- "$entry_at" || fail "the ACL of $1 was not changed"
 }
 
+# acl_narrow_mask PATH: takes the rights that no entry has out of the mask.
+acl_narrow_mask() {
+    acl_open "$1" && acl_all=$(getfacl -cnEp -- "$entry_at") || exit 1
+    acl_used=0
+    for acl_line in $acl_all; do
+        acl_entries=$lib_newline$acl_line
+        case $acl_line in user:[0-9]* | group:*) acl_used=$((acl_used | $(acl_read "${acl_line%:*}:"))) ;; esac
+    done
+    acl_entries=$lib_newline$acl_all
+    setfacl -m "mask::$(($(acl_read mask::) & acl_used))" -- "$entry_at"
+}
+
 # acl_remove PATH LIST user|group NAME [tidy]: with `tidy`, the mask or the default ACL goes with the last entry.
 acl_remove() {
     acl_number=$(acl_account "$3" "$4")

@@ -9,6 +9,14 @@ service_has_exited_cleanly() {
     journalctl -q -b -n 1 -o export "UNIT=$1" "$2" "$3" 2>/dev/null </dev/null | grep -qx "$2"
 }
 
+# print_process_age PID: in seconds, or 0 if it is gone. The starts of processes share a clock, which a container's /proc/uptime may not.
+print_process_age() (
+    { read -r age_own </proc/self/stat && read -r age_other <"/proc/$1/stat"; } 2>/dev/null || { echo 0 && exit; }
+    # shellcheck disable=SC2086 # numbers
+    set -- ${age_own##*) } && age_own=${20} && set -- ${age_other##*) }
+    printf '%s\n' "$(((age_own - ${20}) / 100))"
+)
+
 # ID UNIT: the state of the unit, with one call of systemctl for all of them. If that fails, each unit is requested
 # separately, because one invalid name spoils the whole answer.
 facts_service() {
@@ -20,9 +28,7 @@ facts_service() {
         return
     fi
     facts_second "$@"
-    facts_uptime=0
-    ! [ -r /proc/uptime ] || read -r facts_uptime _ </proc/uptime
-    facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,Result,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,ActiveEnterTimestampMonotonic,NRestarts,StateChangeTimestamp,SourcePath,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
+    facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,Result,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,MainPID,NRestarts,StateChangeTimestamp,SourcePath,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
     set -f
     # systemd before version 248 has no microseconds.
     # shellcheck disable=SC2086
@@ -47,7 +53,7 @@ facts_service() {
         facts_rest=${facts_rest#"$facts_block"}
         facts_rest=${facts_rest#"$facts_newline$facts_newline"}
         facts_unit='' facts_type='' facts_remains='' facts_load='' facts_active='' facts_sub='' facts_enabled=''
-        facts_need='' facts_started='' facts_changed='' facts_by='' facts_restarts=0 facts_since=0 facts_source='' facts_result=''
+        facts_need='' facts_started='' facts_changed='' facts_by='' facts_restarts=0 facts_pid=0 facts_source='' facts_result=''
         facts_ifs=$IFS
         IFS=$facts_newline
         set -f
@@ -64,7 +70,7 @@ facts_service() {
                 UnitFileState=*) facts_enabled=$facts_value ;;
                 NeedDaemonReload=*) facts_need=$facts_value ;;
                 ActiveEnterTimestamp=*) facts_started=$facts_value ;;
-                ActiveEnterTimestampMonotonic=???????*) facts_since=${facts_value%??????} ;;
+                MainPID=*) facts_pid=$facts_value ;;
                 NRestarts=[1-9]*) facts_restarts=$facts_value ;;
                 StateChangeTimestamp=*) facts_changed=$facts_value ;;
                 SourcePath=*) facts_source=$facts_value ;;
@@ -90,9 +96,8 @@ facts_service() {
         # A worker may end successfully after some jobs, and systemd then starts the next one.
         case $facts_sub:$facts_result in auto-restart*:success) facts_sub=resting ;; esac
         # It has crashed several times, the last time less than a minute ago, or it is about to try again.
-        facts_since=$((${facts_uptime%%.*} - facts_since))
-        case $facts_active in *activating) facts_since=0 ;; esac
-        if [ "$facts_restarts" -lt 2 ] || [ "$facts_since" -lt 0 ] || [ "$facts_since" -ge 60 ]; then facts_restarts=''; fi
+        case $facts_active:$facts_pid in *activating:*) ;; *:0) facts_restarts=0 ;; esac
+        if [ "$facts_restarts" -lt 2 ] || [ "$(print_process_age "$facts_pid")" -ge 60 ]; then facts_restarts=''; fi
         if [ -n "$facts_restarts" ] && service_has_exited_cleanly "$facts_unit"; then facts_restarts=''; fi
         fact "$facts_id" "unit=$facts_unit" "type=$facts_type" "remains=$facts_remains" "load=$facts_load" \
             "active=$facts_active" "sub=$facts_sub" "enabled=$facts_enabled" "need_reload=$facts_need" \

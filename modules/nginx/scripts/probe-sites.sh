@@ -166,6 +166,13 @@ printf '%s\n' "$probes" | {
     count=0
     while IFS=$tab read -r kind url address first second; do
         case $kind in
+            page) subject="page $url" ;;
+            upstreams) subject="$first of $url" ;;
+            *) subject="$kind of ${url%/}" ;;
+        esac
+        health_asks "$subject" || continue
+
+        case $kind in
             certificate) probe_certificate "$url" "$address" "$first" & ;;
             page) probe_page "$url" "$address" & ;;
             redirects) probe_redirects "$url" "$address" & ;;
@@ -175,7 +182,7 @@ printf '%s\n' "$probes" | {
             *) continue ;;
         esac
         count=$((count + 1))
-        [ $((count % 8)) != 0 ] || wait
+        [ $((count % 8)) != 0 ] && [ -z "${health_only:-}" ] || wait
     done
     wait
 }

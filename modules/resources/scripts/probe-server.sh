@@ -78,11 +78,11 @@ list_backends() {
     count=0
     while read -r kind first second third; do
         case $kind in
-            page) probe_page "$first" "$second" & ;;
+            page) if health_asks "page $first"; then probe_page "$first" "$second" & fi ;;
             backend) probe_upstreams "backend $first" '' "$second" "$third" & ;;
         esac
         count=$((count + 1))
-        [ $((count % 8)) != 0 ] || wait
+        [ $((count % 8)) != 0 ] && [ -z "${health_only:-}" ] || wait
     done
     wait
 }

@@ -299,3 +299,25 @@ fn a_container_of_the_release_restarts_only_to_keep_its_data() {
     story.declare_resources(2, &entries).apply(&["restart web", "!has a secret"]);
     story.check("has canary-2 cat /srv/podman/containers/web/environment; lacks canary systemctl cat web");
 }
+
+#[test]
+#[ignore = "needs the fleet and a released suil"]
+fn the_upgrade_alone_restarts_and_starts_nothing() {
+    let story = NodeStory::start();
+    story.check(&format!("install_packages git\n{PREPARE_SERVER}"));
+    let role = "modules: [apps, resources]
+apps: {items: [{name: wiki, repo: /srv/source, run: ./serve, workers: [{name: mail, run: ./serve}]}]}
+resources:
+  timer tidy: {command: 'echo >>/root/runs', every: 1d, persistent: yes}
+  unit spare.service: {content: \"[Service]\\nExecStart=sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n\"}
+";
+    story.declare(&format!("{role}  service spare:\n")).run_program(&find_released_suil(), "apply --confirm", 0, &[]);
+    story.check("soon is 1 grep -c '' /root/runs; soon is inactive systemctl is-active tidy");
+    let read_processes = || run_on_node(NODE, "systemctl show -P InvocationID wiki wiki-mail spare tidy");
+    let processes = read_processes();
+
+    story.run("apply --confirm", 3, &["`running: yes`"]);
+    story.declare(role).apply(&["wiki-mail.service", "!restart wiki", "!start spare"]);
+    assert_eq!(read_processes(), processes);
+    story.check("has ExecStop systemctl cat wiki-mail; is no systemctl show -P NeedDaemonReload wiki-mail");
+}

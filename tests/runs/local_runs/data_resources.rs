@@ -179,16 +179,20 @@ fn a_secret_stays_hidden_when_it_leaves_the_data() {
 }
 
 #[test]
-fn a_line_that_stays_beside_its_successor_gets_a_warning() {
+fn a_changed_line_replaces_the_old_one_and_another_line_gets_a_warning() {
     let sandbox = create_sandbox(&["'line @/a: Allow anna': {create: yes}"]);
     sandbox.apply(&["--confirm"]).expect(0);
 
     sandbox.resources(&["'line @/a: Allow ben': {}"]);
-    assert_says(&sandbox.apply(&["--dry-run"]).expect(0), &["Allow anna` has left the data"]);
-
-    sandbox.resources(&["'line @/a: Allow ben': {}", "'line @/a: Allow anna': {ensure: absent}"]);
-    assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
+    assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["-Allow anna", "!warning"]);
     assert_eq!(sandbox.read_node_file("a"), "Allow ben\n");
+
+    sandbox.resources(&["'line @/a: Deny ben': {}"]);
+    assert_says(&sandbox.apply(&["--dry-run"]).expect(0), &["Allow ben` has left the data"]);
+
+    sandbox.resources(&["'line @/a: Deny ben': {}", "'line @/a: Allow ben': {ensure: absent}"]);
+    assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
+    assert_eq!(sandbox.read_node_file("a"), "Deny ben\n");
 }
 
 #[test]

@@ -27,21 +27,21 @@ fn the_error_points_at_the_failed_command() {
 #[test]
 fn texts_continued_lines_and_the_last_status_stay_as_they_are() {
     let script = "cat >out <<'END'\none }\n$two\nEND\nsay()\n{\n  echo \"$1\" >>out\n}\nsay 'three\nfour'\nsay \\\n  five\n\
-                  false && true\nsay $?\necho six |\n  cat >>out\ncase a in\na) say seven ;;\nesac # end";
+                  [ a = b ] && true\nsay $?\necho six |\n  cat >>out\ncase a in\na) say seven ;;\nesac # end";
     let sandbox = create_sandbox(script);
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(sandbox.read_node_file("out"), "one }\n$two\nthree\nfour\nfive\n1\nsix\nseven\n");
 }
 
 #[test]
-fn the_plan_warns_of_a_failure_that_sh_would_hide() {
-    for (script, warning) in [
-        ("if [[ -d a ]]; then rmdir a; fi\ntouch out", "has `[[`, but sh runs it"),
-        ("true\ncd a && make\ntouch out", "line 2 fails before its `&&`"),
-        ("bash -e <<'END'\n[[ -d a ]]\nEND", "!warning"),
-        ("cd a && make || exit\n[ -d a ] && rmdir a\ntouch out && sync", "!warning"),
-    ] {
-        assert_says(&create_sandbox(script).apply(&["--dry-run"]).expect(0), &[warning]);
+fn the_syntax_of_bash_needs_its_first_line() {
+    let script = "if [[ -d a ]]; then rmdir a; fi\ntouch out";
+    assert_says(&create_sandbox(script).apply(&["--dry-run"]).expect(1), &["has `[[`, but sh runs it", "#!/bin/bash"]);
+
+    for script in [&format!("#!/bin/bash\n{script}"), "bash -e <<'END'\n[[ -d . ]]\nEND\ntouch out"] {
+        let sandbox = create_sandbox(script);
+        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
+        assert_eq!(sandbox.read_node_file("out"), "");
     }
 }
 
@@ -54,9 +54,11 @@ fn a_script_with_a_syntax_error_runs_no_line() {
 
 #[test]
 fn a_failure_says_if_the_next_run_would_skip_the_command() {
-    let output = create_sandbox("#!/bin/bash\ntouch out\nfalse").apply(&["--confirm"]).expect(1);
-    assert_says(&output, &["will skip this unfinished command", "/out` is there now", "ignores `#!`", "!to continue"]);
+    let sandbox = NodeSandbox::new(&[]);
+    sandbox.resources(&["command a: {cwd: @, run: touch out; false, unless: test -e out}"]);
+    assert_says(&sandbox.apply(&["--confirm"]).expect(1), &["will skip this unfinished command", "!to continue"]);
 
-    let output = create_sandbox("false\ntouch out").apply(&["--confirm"]).expect(1);
+    // Unlike `unless`, the path of `creates` does not hide an unfinished command.
+    let output = create_sandbox("touch out\nfalse").apply(&["--confirm"]).expect(1);
     assert_says(&output, &["!will skip", "to continue"]);
 }

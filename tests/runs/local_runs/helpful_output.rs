@@ -15,10 +15,7 @@ fn a_command_is_visible_before_and_after_it_runs() {
     let sandbox = create_with_code(
         r"command('talk', run = 'echo $((6 * 7))!\n: >@/a', creates = '@/a', environment = {'PATH': '/a:$PATH'})",
     );
-    assert_says(
-        &sandbox.apply(&["--dry-run"]).expect(0),
-        &["runs: echo $((6 * 7))!\n            : >/", "`$PATH` in its `environment`"],
-    );
+    assert_says(&sandbox.apply(&["--dry-run"]).expect(0), &["runs: echo $((6 * 7))!\n            : >/", "!warning"]);
     assert_says(&sandbox.apply(&["--confirm", "-v"]).expect(0), &["| 42!"]);
     assert_says(&sandbox.suil(&["runs", "show"]).expect(0), &["| 42!"]);
 }

@@ -34,6 +34,7 @@ mod todos;
 mod unrunnable_code;
 mod wrong_declaration;
 
+pub use crate::resource::is_stock_place;
 pub use collector::{CollectorKind, ModuleCollector};
 pub use declared_fact::DeclaredFact;
 pub use derived_texts::DerivedTexts;
@@ -41,9 +42,7 @@ pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
 pub use interpreter::{ANSIBLE_FILTERS, ANSIBLE_TESTS, QueuedOperation, list_called_functions};
 pub use kind_description::{AttributeGroup, KindDescription, ListedAttribute};
-pub use module_config::{
-    ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer, is_stock_place,
-};
+pub use module_config::{ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer};
 pub use module_facts::RESOURCE_FACTS;
 pub use resource_origin::{ContentLine, ContentSource, OriginCall, ResourceOrigin, TracedResources};
 pub use schema::ModuleField;

@@ -1,7 +1,7 @@
 //! The config of a module: its validated data.
 
 use super::refused_value::{find_first_key, find_quoted_value, find_refused_value};
-use super::{DeclaredFact, wrong_declaration};
+use super::{DeclaredFact, is_stock_place, wrong_declaration};
 use std::sync::Arc;
 use suil_base::core::{Mask, Place, PlainValue, Problem, ProblemSubject};
 use suil_base::data::{Ciphertext, ResolvedScalar, YamlValue};
@@ -87,11 +87,6 @@ impl ModuleConfig {
 /// True for a value in the module's own `data/`.
 pub(super) fn is_module_data(module: &str, value: &YamlValue) -> bool {
     value.place.to_string().contains(&format!("{module}/data/"))
-}
-
-/// True for a place in the files of a stock module.
-pub fn is_stock_place(place: Place) -> bool {
-    place.to_string().starts_with("stock:")
 }
 
 /// A value that may contain secrets. Its memory is overwritten before it is freed.

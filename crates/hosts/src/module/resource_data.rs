@@ -79,7 +79,7 @@ impl Module {
     pub fn may_be_code(&self, path: &[&str]) -> bool {
         // A workspace may have its own module `apps`.
         if matches!(path, ["items", _, "build" | "migrate"]) {
-            return matches!(self.rule_place(path), Ok(Some(place)) if super::module_config::is_stock_place(place));
+            return matches!(self.rule_place(path), Ok(Some(place)) if super::is_stock_place(place));
         }
 
         self.has_resource_data()

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// All resources that the data of a node declares, in any module.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct DeclaredResources {
     pub(super) resources: BTreeSet<ResourceId>,
     /// Their entries in the node's list.

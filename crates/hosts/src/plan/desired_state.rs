@@ -9,6 +9,7 @@ pub use read_values::DesiredSnapshot;
 pub use secret_files::{DeclaredAccess, find_secret_file};
 
 use super::drift_problems::{DriftEvidence, drift_problem};
+use super::implied_triggers::ImpliedTriggers;
 use super::{EarlierName, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
 use super::{
     Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
@@ -48,6 +49,8 @@ pub struct DesiredState {
     /// Resources that are no longer in the data, according to the node's list.
     pub leftovers: Leftovers,
     pub(crate) removal_triggers: RemovalTriggers,
+    /// They follow from a first plan, and stay the same when the node is planned again.
+    pub implied_triggers: ImpliedTriggers,
     /// The further facts that the removals of this run need.
     pub removal_requests: Vec<FactRequest>,
 }
@@ -226,7 +229,9 @@ impl DesiredState {
             inputs.push(want);
         }
         let mut inputs = self.leftovers.surround(inputs);
-        inputs.push(self.removal_triggers.to_input(facts));
+        let mut last_input = self.removal_triggers.to_input(facts);
+        last_input.remembered.extend(self.implied_triggers.triggers.iter().cloned());
+        inputs.push(last_input);
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.earlier_names.clone_from(&self.earlier_names);
         plan.leftovers = self.leftovers.report(facts);
@@ -286,7 +291,10 @@ impl DesiredState {
             .map(|module_state| module_state.to_input(false))
             .chain(self.leftovers.list_lasting_inputs().filter(|input| changed.contains(&input.module)))
             .collect();
-        operation_order::plan_node(&self.node, &inputs, facts)
+
+        let mut remaining = operation_order::plan_node(&self.node, &inputs, facts);
+        remaining.operations.retain(|operation| !operation.change.traits.follows_memory);
+        remaining
     }
 
     /// The remaining differences after a run: the operations of [`Self::plan_again`], and the problems that `check()`

@@ -4,9 +4,11 @@
 mod lasting_changes;
 mod leftover_keys;
 mod leftover_links;
+mod leftover_memberships;
 mod leftover_packages;
 mod leftover_report;
 mod leftover_rights;
+mod leftover_units;
 mod login_sudo;
 mod service_settings;
 mod staying_data;
@@ -16,6 +18,7 @@ pub use leftover_packages::PackageSurvey;
 pub use leftover_report::LeftoverReport;
 pub(super) use leftover_rights::StayingRight;
 pub use login_sudo::LoginSudo;
+pub use service_settings::ServiceJobs;
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
@@ -63,12 +66,33 @@ struct Leftover {
     /// True if it is neither named nor removed, because another leftover includes it, a folder with `only` loses it, or
     /// the data replaces its file.
     is_covered: bool,
+    /// The folder with `only` that loses it.
+    swept_by: Option<ResourceId>,
     /// Set if `removal` does not remove the thing, but stops or restores it: the words of the plan for that.
     fate: Option<&'static str>,
 }
 
+impl Leftover {
+    /// Something that suil has made, and that nothing keeps from a prune.
+    fn new(id: ResourceId, removal: Arc<dyn Resource>, rank: (RemovalTurn, usize)) -> Leftover {
+        Leftover {
+            id,
+            origin: ManagedOrigin::Made,
+            removal,
+            rank,
+            guard: RemovalGuard::Never,
+            part_of: None,
+            kept: None,
+            own_digests: Vec::new(),
+            is_covered: false,
+            swept_by: None,
+            fate: None,
+        }
+    }
+}
+
 /// The leftovers of a node.
-#[derive(Default)]
+#[derive(Clone, Default)]
 pub struct Leftovers {
     found: Vec<Leftover>,
     /// `--prune` or `prune: yes`: remove what suil created.
@@ -97,6 +121,11 @@ pub struct Leftovers {
     forgotten: Vec<ResourceId>,
     /// The staying things that are not in `found`, or are covered there.
     further_reports: Vec<LeftoverReport>,
+    /// The edits that have left the data, and are not taken back.
+    lasting_edits: Vec<ResourceId>,
+    /// The packages that have left the data, and have brought no running service.
+    serviceless_packages: BTreeSet<String>,
+    pub jobs: ServiceJobs,
 }
 
 impl Leftovers {
@@ -110,8 +139,8 @@ impl Leftovers {
         ssh_user: &str,
     ) -> Leftovers {
         let mut found = Vec::new();
-        let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, resource)| resource.exclusive_folder()));
-        let sparing = Vec::from_iter(exclusive.iter().map(|folder| folder.spare_formerly_empty(list)));
+        let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, one)| Some((one.id(), one.exclusive_folder()?))));
+        let sparing = Vec::from_iter(exclusive.iter().map(|(id, folder)| (id, folder.spare_formerly_empty(list))));
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.spare_declared(modules);
@@ -121,9 +150,11 @@ impl Leftovers {
                 continue;
             }
             let path = removal.claim().map_or("", |(path, _)| path);
-            let is_swept = sparing.iter().any(|folder| folder.removes(path));
-            let is_spared_folder =
-                !is_swept && id.kind() == directory::KIND.name && exclusive.iter().any(|folder| folder.removes(path));
+            let swept_by = sparing.iter().find(|(_, folder)| folder.removes(path)).map(|(id, _)| (*id).clone());
+            let is_swept = swept_by.is_some();
+            let is_spared_folder = !is_swept
+                && id.kind() == directory::KIND.name
+                && exclusive.iter().any(|(_, folder)| folder.removes(path));
             let is_covered = spared.is_some() && !is_declared || is_swept;
             let removal = spared.unwrap_or(removal);
             let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
@@ -150,7 +181,11 @@ impl Leftovers {
             }
             found.push(Leftover {
                 id: id.clone(),
-                origin,
+                origin: if leftover_units::is_instance_of_own_template(id, list) {
+                    ManagedOrigin::Made
+                } else {
+                    origin
+                },
                 removal,
                 rank,
                 guard,
@@ -158,6 +193,7 @@ impl Leftovers {
                 kept,
                 own_digests,
                 is_covered,
+                swept_by,
                 fate: None,
             });
         }
@@ -180,18 +216,7 @@ impl Leftovers {
     fn add(&mut self, removal: Arc<dyn Resource>, rank: (RemovalTurn, usize), fate: &'static str) {
         let id = removal.id();
         self.found.retain(|leftover| leftover.id != id);
-        self.found.push(Leftover {
-            id,
-            origin: ManagedOrigin::Made,
-            removal,
-            rank,
-            guard: RemovalGuard::Never,
-            part_of: None,
-            kept: None,
-            own_digests: Vec::new(),
-            is_covered: false,
-            fate: Some(fate),
-        });
+        self.found.push(Leftover { fate: Some(fate), ..Leftover::new(id, removal, rank) });
     }
 
     /// Keeps what other nodes on the same machine list too. A right that suil has granted is still taken away.
@@ -326,6 +351,11 @@ impl Leftovers {
     pub fn list_removed_entries(&self) -> impl Iterator<Item = (ResourceId, ResourceId)> {
         let removed = self.found.iter().filter(|leftover| self.removing_module(leftover).is_some());
         removed.map(|leftover| (leftover.id.clone(), leftover.removal.id()))
+    }
+
+    /// The same for the leftovers that a folder with `only` loses.
+    pub(super) fn list_swept_entries(&self) -> impl Iterator<Item = (ResourceId, ResourceId)> {
+        self.found.iter().filter_map(|leftover| Some((leftover.id.clone(), leftover.swept_by.clone()?)))
     }
 
     /// The removals that only a prune makes.

@@ -171,7 +171,8 @@ fn an_account_stays_if_the_node_does_not_say_whether_kept_settings_name_it() {
     for (status, is_kept) in [(Some("0"), true), (Some("1"), false), (None, true)] {
         let mut leftovers = find(&list, &[resource("service", "php", "running: true")], false);
         let mut facts = facts(&list, KIM, "");
-        for request in leftovers.keep_service_settings(&NodeMemory::read(&facts), &facts) {
+        leftovers.find_triggers(&[], &Default::default(), &NodeMemory::read(&facts), &facts);
+        for request in leftovers.keep_service_settings(&facts) {
             let answer = status.map(|status| FactAnswer::Known(FactFields::from_pairs([("status", status)])));
             facts.insert(request, answer.unwrap_or_else(|| FactAnswer::Unknown("the answer was cut off".to_owned())));
         }

@@ -12,6 +12,7 @@ mod environment_rollout;
 pub mod foreign_state;
 mod hand_edits;
 pub mod health;
+pub mod implied_triggers;
 mod kept_originals;
 pub mod leftovers;
 pub mod module_conflicts;
@@ -42,7 +43,7 @@ pub use crate::resource::commands::script_lines::FailedLines;
 pub use crate::resource::files::{path::is_below, shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
 pub use crate::resource::packages::package_contents::PackageContents;
-pub use crate::resource::services::crashing_units;
+pub use crate::resource::services::{crashing_units, service_files::ServiceFiles};
 pub use crate::resource::{
     ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
     FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,

@@ -3,7 +3,7 @@
 
 use super::module_input::ModuleInput;
 use crate::resource::merge_declarations::{DeclarationConflict, is_reaction_only, merge_declarations};
-use crate::resource::{self, Resource, ResourceId};
+use crate::resource::{self, Resource, ResourceId, services::service};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems};
@@ -23,6 +23,9 @@ pub fn resolve_conflicts(node: &str, inputs: &mut [ModuleInput]) -> Result<(), P
         for (position, resource) in want.resources.iter().enumerate() {
             declared.entry(to_normal_id(&**resource)).or_default().push((m, position));
         }
+    }
+    for positions in declared.values() {
+        problems.extend(start_if_bare(inputs, positions).err());
     }
     declared.retain(|_, positions| positions.len() > 1);
     // This comes before `share_resource`, which gives each declaration the state of all of them.
@@ -47,6 +50,23 @@ pub fn resolve_conflicts(node: &str, inputs: &mut [ModuleInput]) -> Result<(), P
         }
     }
     if problems.is_empty() { Ok(()) } else { Err(problems) }
+}
+
+/// A service of which the data gives only the name runs, unless another declaration says whether it does.
+fn start_if_bare(inputs: &mut [ModuleInput], positions: &[DeclarationPosition]) -> Result<(), Problem> {
+    let declarations = || positions.iter().filter_map(|position| Some((*position, get_resource(inputs, *position)?)));
+    let Some(((module, position), bare)) = declarations().find(|(_, resource)| service::is_bare(&***resource)) else {
+        return Ok(());
+    };
+    if !declarations().all(|(_, resource)| is_reaction_only(&**resource)) {
+        return Ok(());
+    }
+
+    let started = service::start_bare_service(&**bare)?;
+    if let Some(resource) = inputs.get_mut(module).and_then(|input| input.resources.get_mut(position)) {
+        *resource = started;
+    }
+    Ok(())
 }
 
 fn to_normal_id(resource: &dyn Resource) -> ResourceId {

@@ -20,7 +20,7 @@ pub struct ModuleInput {
     pub queued: Vec<ResourceChange>,
     /// Triggers that an earlier run recorded as pending: the id of the resource, and the reason.
     pub owed: BTreeMap<String, PendingTrigger>,
-    /// The triggers of removed resources, which only the node still knows.
+    /// The triggers that the data does not name: those of removed resources, and the implied ones.
     pub remembered: Vec<RememberedTrigger>,
     /// True if every resource is written again, even if nothing differs.
     pub force: bool,

@@ -6,8 +6,10 @@ mod triggered_steps;
 use super::mount_order::move_mounts_first;
 use super::node_order::{move_removals_first, obey_needs};
 use super::{NodePlan, Operation, module_input::ModuleInput};
+use crate::module::is_stock_place;
 use crate::resource::files::tree_places::list_tree_places;
 use crate::resource::node_memory::name_subject;
+use crate::resource::services::unit_change::complete_unit_change;
 use crate::resource::{
     Facts, OperationVerb, PackageTool, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, UndoLimit,
     complete_undo, find_coming_packages, plan_changes, sort_resources,
@@ -66,6 +68,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
         let last = want.resources.len();
         for (n, change) in want.queued.iter().enumerate() {
             effects.brought.extend(change.brings.iter().cloned());
+            effects.follows_command = true;
             steps.push(OperationDraft {
                 turn: (m, last, n),
                 module: m,
@@ -79,6 +82,10 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
                 resource: None,
             });
         }
+    }
+    for step in &mut steps {
+        let is_of_stock_module = step.resource.as_ref().and_then(|one| one.place()).is_some_and(is_stock_place);
+        complete_unit_change(&mut step.change, is_of_stock_module, facts);
     }
     add_triggered_steps(inputs, facts, &mut steps);
     steps.order_by_key(|step| step.turn);

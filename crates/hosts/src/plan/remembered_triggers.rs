@@ -35,9 +35,10 @@ impl RemovalTriggers {
         let removals: Vec<(ResourceId, ResourceId)> = removals.collect();
 
         let mut triggers = Vec::new();
-        for (entry, removal) in &removals {
-            let remembered = memory.list_triggers_of(entry);
-            triggers.extend(remembered.map(|trigger| RememberedTrigger { cause: removal.clone(), ..trigger.clone() }));
+        for (entry, removal) in removals.iter().cloned().chain(desired.leftovers.list_swept_entries()) {
+            let known = memory.list_triggers_of(&entry).chain(desired.leftovers.jobs.list_triggers_of(&entry));
+            let known = known.map(|trigger| RememberedTrigger { cause: removal.clone(), ..trigger.clone() });
+            triggers.extend(BTreeSet::from_iter(known));
         }
 
         // A service that is removed itself needs no restart.
@@ -49,11 +50,10 @@ impl RemovalTriggers {
         let stays = |target: &ResourceId| target.footprint().units.iter().all(|unit| !removed_units.contains(unit));
         triggers.retain(|trigger| stays(&trigger.target));
 
-        let staying_services = desired.leftovers.list_staying_services(facts);
         let pruned: HashSet<ResourceId> = desired.leftovers.list_removed_entries().map(|(_, id)| id).collect();
         let is_withheld = |trigger: &&RememberedTrigger| {
             trigger.final_reason.is_some()
-                || pruned.contains(&trigger.cause) && staying_services.contains(&trigger.target)
+                || pruned.contains(&trigger.cause) && desired.leftovers.jobs.holds(&trigger.target)
         };
         let withheld: Vec<_> = triggers.iter().filter(is_withheld).cloned().collect();
         triggers.retain(|trigger| withheld.iter().all(|one| one.target != trigger.target));

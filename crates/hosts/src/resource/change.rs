@@ -1,6 +1,6 @@
 //! A change of a resource, and the differences that it shows.
 
-use super::{Effect, MachineRestart, OperationAction, ReplacedFile, ResourceId, ServiceGuard, Undo};
+use super::{Effect, MachineRestart, Obstacle, OperationAction, ReplacedFile, ResourceId, ServiceGuard, Undo};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 use suil_base::core::{Problem, shell};
@@ -17,8 +17,8 @@ pub struct ResourceChange {
     pub shown_code: Option<String>,
     /// True if the user has written that command, even if a stock module passes it on.
     pub has_code_of_data: bool,
-    /// Runs in place of the action, and also reports the line of `shown_code` that has failed. Saved plans do not cover it.
-    pub numbered_script: Option<String>,
+    /// Runs in place of the action. It notices more failures of `shown_code`, and reports their line. Saved plans do not cover it.
+    pub checked_script: Option<String>,
     pub traits: ChangeTraits,
     /// Runs before the action, and lets it cope with what earlier operations may have brought. Saved plans do not cover it.
     pub preparation: String,
@@ -37,6 +37,10 @@ pub struct ResourceChange {
     pub revokes: Vec<Revocation>,
     /// The new file that only root can read, because it has a secret and the data names no owner, group or mode.
     pub closed_file: Option<String>,
+    /// Saved plans do not cover them.
+    pub obstacles: Vec<Obstacle>,
+    /// The template unit that it removes, with all instances.
+    pub removed_template: Option<String>,
     /// True if the operation could cut suil's own access to the node.
     pub guards_access: bool,
     /// The service that the change starts, restarts or reloads.
@@ -65,6 +69,10 @@ pub struct ChangeTraits {
     pub outlives_connection: bool,
     /// True if it comes before all other operations of its node. It must need none of them.
     pub goes_first: bool,
+    /// True if it leaves all as it is for the resources that react to it.
+    pub triggers_nothing: bool,
+    /// True if only the node's memory calls for it. The check after a run does not read that again.
+    pub follows_memory: bool,
     /// Set if it prepares the next version of a service, while the present version has to keep serving.
     pub before_switch: Option<SwitchPreparation>,
 }

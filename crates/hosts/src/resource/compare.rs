@@ -3,6 +3,7 @@
 use super::files::path;
 use super::node_text::private_lines::cover_private_lines;
 use super::node_tools::check_tools;
+use super::obstacle::ask_for_accounts;
 use super::packages::package::{adds_repository, to_package_id};
 use super::packages::package_source;
 use super::{
@@ -59,12 +60,14 @@ pub fn plan_changes(
             }
         };
         if changes.is_empty() {
+            effects.follows_command |= !resource.triggers().is_empty() && resource.id().is_program();
             continue;
         }
         let owners = resource.claim().and_then(|(path, _)| owners.get(path));
         cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice));
         effects.changed.insert(resource.id());
         effects.may_have_side_effects |= resource.id().footprint().reach != Reach::Paths;
+        effects.follows_command |= resource.id().is_program();
         effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
         effects.settled.push(resource.clone());
         let after = expected.get_or_insert_with(|| found.clone());
@@ -99,6 +102,7 @@ fn compare_resource(
         }
     };
     let mut changes = resource.compare(facts, effects, force || is_lost)?;
+    changes.iter_mut().for_each(|change| ask_for_accounts(change, resource, effects));
     if let Some(first) = changes.first_mut() {
         first.judged_then =
             check_tools(resource, facts, effects)?.map(ChangeNote::Precondition).or(first.judged_then.take());

@@ -40,6 +40,8 @@ pub struct PlannedEffects {
     pub settled: Vec<Arc<dyn Resource>>,
     /// True if one of them may change files that it does not name.
     pub may_have_side_effects: bool,
+    /// True if a command of the plan may have run by now, which could change anything.
+    pub follows_command: bool,
     /// The facts after these changes; `None` before the first.
     pub(super) expected: Option<Facts>,
     /// The packages that the whole plan installs, including those after the current comparison.

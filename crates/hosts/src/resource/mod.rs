@@ -28,6 +28,7 @@ pub mod merge_declarations;
 pub mod node_memory;
 pub mod node_text;
 pub mod node_tools;
+mod obstacle;
 pub mod originals;
 pub mod packages;
 pub mod removal;
@@ -74,6 +75,7 @@ pub use node_text::named_secrets::cover_named_secrets;
 pub use node_text::private_lines::{
     cover_possible_secrets, is_open_file, is_readable_by_all, list_wanted_lines, list_written_lines,
 };
+pub use obstacle::Obstacle;
 pub use originals::{FoundFile, ReplacedFile};
 pub use packages::openpgp_key::PublicKeys;
 pub use packages::package_tool::PackageTool;
@@ -121,7 +123,7 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     /// The facts that [`Resource::compare`] needs.
     fn requests(&self) -> Vec<FactRequest>;
 
-    /// The same without those that only show what a removal would affect. Their answers are not stored.
+    /// The same without those that only show what a removal would affect, or what a failed run has left. Their answers are not stored.
     fn state_requests(&self) -> Vec<FactRequest> {
         let of_removals = [
             mounts_below::FACT,
@@ -129,6 +131,7 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
             archive::ADDITIONS_FACT,
             directory::ENTRIES_FACT,
             services::ansible_jobs::FACT,
+            commands::unfinished_command::FACT,
         ];
         self.requests().into_iter().filter(|request| !of_removals.contains(&request.kind)).collect()
     }
@@ -235,6 +238,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     /// A warning about the node that no change of it removes. The plan gives it its place.
     fn warn(&self, _facts: &Facts) -> Option<Problem> {
+        None
+    }
+
+    /// A question to the node about a declaration that may have no effect, whether or not it has an operation.
+    fn find_obstacle(&self, _facts: &Facts) -> Option<Obstacle> {
         None
     }
 
@@ -354,6 +362,11 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
     fn id(&self) -> ResourceId {
         ResourceId::new(self.kind(), self.name())
     }
+}
+
+/// True for a place in the files of a stock module.
+pub fn is_stock_place(place: Place) -> bool {
+    place.to_string().starts_with("stock:")
 }
 
 /// The explanation of a difference that an operation did not remove.

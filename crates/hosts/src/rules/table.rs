@@ -36,6 +36,8 @@ rules! {
     ChangedAccess: Ask, consent: TakeOver;
     /// A new user gets a number that still owns files.
     ReusedUid: Ask, consent: TakeOver;
+    /// A service without attributes, which an older release has left alone, would be started.
+    StartedBareService: Ask, consent: TakeOver;
     /// The plan takes back work that this checkout lacks.
     NewerWork: Ask, consent: TakeBack;
     /// The plan repeats a change that was undone from another clone.
@@ -56,6 +58,8 @@ rules! {
     ExposedSecret: Refuse;
     /// systemd or cron would pass on a secret with other characters than it has.
     GarbledSecret: Refuse;
+    /// Only a restart would put a changed file in force, and the data does not say whether the service may restart.
+    UnsettledRestart: Refuse;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.
@@ -66,8 +70,10 @@ rules! {
     BracesInText: Warn;
     /// A script has Windows line ends.
     WindowsScript: Warn;
-    /// A script is written for bash, or has a line whose failure would not stop it.
-    HiddenScriptFailure: Warn;
+    /// A script for sh has a test that only bash knows.
+    BashTest: Refuse;
+    /// The node has answered that an operation would fail, or would have no effect.
+    Obstacle: Refuse;
     /// The package lists of the node lack a package that the plan installs.
     UnknownPackage: Warn;
     /// An apply reaches a `todo` of a draft.
@@ -96,8 +102,6 @@ rules! {
     MissingListTool: Warn;
     /// A removed resource has triggered a command that has left the data.
     LostCommand: Warn;
-    /// The configuration of a service changes, and nothing makes the service read it.
-    MissingReload: Warn;
     /// All users can read a secret that is on the node already, or its successor.
     ReadableSecret: Warn;
     /// A line has left the data, but stays in its file.

@@ -1,5 +1,9 @@
 before: |
-  mkdir f
+  mkdir f && touch f/.a
 resources:
   - {kind: link, name: ROOT/f, target: a}
-problems: ["the path is a directory | expected a link, or nothing at this path"]
+plan: [link ROOT/f to a]
+fails: [not empty]
+after: |
+  [ ! -L f ]
+  [ -e f/.a ]

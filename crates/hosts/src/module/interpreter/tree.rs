@@ -12,6 +12,7 @@ use starlark::values::Value;
 use starlark::values::list::AllocList;
 use starlark::values::none::NoneOr;
 use std::collections::BTreeSet;
+use std::io::Read;
 use suil_base::core::Problems;
 
 /// `tree(folder, source, owner =, group =, mode =, only =, needs =)` returns a `directory` for each folder and a `file`
@@ -88,8 +89,8 @@ pub fn declare_tree<'v>(
     }
     for (file, content) in files {
         let path = format!("{source}/{file}");
-        let is_script = matches!(&content, FileContent::Bytes(bytes) if bytes.starts_with(b"#!"));
-        let mode = if is_script { Some(open.clone()) } else { mode.as_ref().map(|_| format_mode(bits)) };
+        let mode =
+            if is_program(&file, &content) { Some(open.clone()) } else { mode.as_ref().map(|_| format_mode(bits)) };
         let own = [
             ("source", heap.alloc(path.as_str())),
             ("mode", heap.alloc(mode.as_deref().map_or(NoneOr::None, NoneOr::Other))),
@@ -97,6 +98,22 @@ pub fn declare_tree<'v>(
         made.push(declare("file", &format!("{folder}/{file}"), &own, Some(content))?);
     }
     Ok(heap.alloc(AllocList(made)))
+}
+
+/// The content decides, because the modes in a clone depend on its file system. A library needs no right to execute.
+fn is_program(file: &str, content: &FileContent) -> bool {
+    const ELF: &[u8; 4] = b"\x7fELF";
+    let is_library = file.contains(".so.") || [".so", ".o", ".ko", ".node"].iter().any(|suffix| file.ends_with(suffix));
+
+    match content {
+        FileContent::Bytes(bytes) => bytes.starts_with(b"#!") || bytes.starts_with(ELF) && !is_library,
+        FileContent::File { path, .. } => {
+            let mut start = [0; 4];
+            let is_read = std::fs::File::open(path).and_then(|mut file| file.read_exact(&mut start)).is_ok();
+            is_read && start == *ELF && !is_library
+        }
+        FileContent::Download(_) => false,
+    }
 }
 
 /// The folders that git has only because of a file such as `.gitkeep`. They count as empty.

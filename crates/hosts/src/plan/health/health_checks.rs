@@ -8,7 +8,7 @@ use crate::resource::{HealthProbe, ResourceId};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-use suil_base::core::{Mask, PlainValue};
+use suil_base::core::{Mask, PlainValue, shell};
 
 /// How long a web request may take.
 const USUAL_ANSWER: Duration = Duration::from_secs(5);
@@ -108,6 +108,28 @@ impl HealthAnswers {
         }
     }
 
+    /// Takes the answers to these probes from a later reading. A subject that is no longer listed loses its answer.
+    pub fn update(&mut self, probes: &FailedProbes, later: &HealthAnswers) {
+        for (name, subject) in probes {
+            let answers = self.0.entry(name.clone()).or_default();
+            match later.find(name, subject) {
+                Some(answer) => answers.insert(subject.clone(), answer.clone()),
+                None => answers.remove(subject),
+            };
+        }
+    }
+
+    /// True if a web server has answered one of these probes by itself, as it does when it limits requests.
+    pub fn may_be_limited(&self, probes: &FailedProbes) -> bool {
+        probes.iter().filter_map(|(name, subject)| Some((subject, self.find(name, subject)?))).any(
+            |(subject, answer)| {
+                let mut statuses = answer.split(|c: char| !c.is_ascii_digit()).filter_map(|digits| digits.parse().ok());
+                let is_refusal = |status: u16| (400..600).contains(&status) && ![502, 504].contains(&status);
+                statuses.any(is_refusal) && (!subject.is_empty() || answer.len() == 3)
+            },
+        )
+    }
+
     pub fn expect_success(&mut self, name: &str, url: &str) {
         self.0.entry(name.to_owned()).or_default().insert(url.to_owned(), "works".to_owned());
     }
@@ -190,15 +212,32 @@ impl HealthChecks {
             check.origin != CheckOrigin::Automatic || check.has_probes() || baseline.is_none_or(has_worked)
         };
         let numbered = self.0.iter().enumerate().filter(|(_, check)| can_be_reported(check));
-        let build_line = |(number, check): (usize, &HealthCheck)| {
-            let is_patient = pace == AnswerPace::MayBeSlow && check.origin == CheckOrigin::Automatic;
-            let limit = if is_patient { SLOW_ANSWER } else { USUAL_ANSWER };
-            format!("health_limit={}; {}", limit.as_secs(), check.probe.to_script(number))
-        };
+        let build_line = |(number, check): (usize, &HealthCheck)| check.to_script(number, pace);
 
         let (probes, others): (Vec<_>, Vec<_>) = numbered.partition(|(_, check)| check.has_probes());
         let ending = (!probes.is_empty()).then(|| "health_await_probes\n".to_owned());
         probes.into_iter().chain(others).map(build_line).chain(ending).collect()
+    }
+
+    /// The script that asks only these subjects, one after the other.
+    pub fn build_repetition(&self, failed: &FailedProbes, pace: AnswerPace) -> String {
+        let mut script = String::new();
+        for (number, check) in self.0.iter().enumerate() {
+            let subjects = failed.iter().filter(|(name, _)| *name == check.name).map(|(_, subject)| subject.as_str());
+            let subjects = Vec::from_iter(subjects);
+
+            if !subjects.is_empty() {
+                let only = shell::quote(&subjects.join("\n")).to_string();
+                script += &format!("health_only={only}; {}health_await_probes\n", check.to_script(number, pace));
+            }
+        }
+        script + "health_only=\n"
+    }
+
+    /// The subjects whose answers would fail the run.
+    pub fn list_failed_probes(&self, baseline: &HealthReading, now: &HealthReading) -> FailedProbes {
+        let intents = ServiceIntents { has_changes: true, ..ServiceIntents::default() };
+        list_probes(&self.find_losses(baseline, now, &intents))
     }
 
     /// Applies the filter to the last lines of the failed tests in the output of that script.
@@ -297,7 +336,24 @@ fn weigh_probe(earlier: Option<&String>, answer: &str) -> Option<LossWeight> {
     }
 }
 
+/// The name of a check, and one of its subjects.
+pub type FailedProbes = BTreeSet<(String, String)>;
+
+pub fn list_probes(losses: &[HealthLoss]) -> FailedProbes {
+    let find_probe = |loss: &HealthLoss| match &loss.subject {
+        LossSubject::Check { name, url } if loss.weight != LossWeight::Harmless => Some((name.clone(), url.clone())),
+        _ => None,
+    };
+    losses.iter().filter_map(find_probe).collect()
+}
+
 impl HealthCheck {
+    fn to_script(&self, number: usize, pace: AnswerPace) -> String {
+        let is_patient = pace == AnswerPace::MayBeSlow && self.origin == CheckOrigin::Automatic;
+        let limit = if is_patient { SLOW_ANSWER } else { USUAL_ANSWER };
+        format!("health_limit={}; {}", limit.as_secs(), self.probe.to_script(number))
+    }
+
     pub fn has_probes(&self) -> bool {
         matches!(self.probe, HealthProbe::Probes(_))
     }

@@ -11,7 +11,9 @@ mod witness_watch;
 
 pub use announcement::{AnnouncedStop, Announcement, StopKind};
 pub use crash_watch::{CrashReading, CrashWatch};
-pub use health_checks::{AnswerPace, CheckOrigin, HealthAnswers, HealthCheck, HealthChecks, find_host};
+pub use health_checks::{
+    AnswerPace, CheckOrigin, FailedProbes, HealthAnswers, HealthCheck, HealthChecks, find_host, list_probes,
+};
 pub use running_services::{RunningServices, UnitCondition, UnitHealth, shorten_unit};
 pub use service_intents::{ServiceIntents, list_numbers};
 pub use unproven_runs::UnprovenRuns;

@@ -156,7 +156,7 @@ struct NodeReport<'a> {
     peers: Vec<(SocketAddr, &'a str)>,
     stop_jobs: BTreeSet<&'a str>,
     clean_exits: BTreeSet<&'a str>,
-    uptime: Duration,
+    ages: BTreeMap<&'a str, Duration>,
 }
 
 /// The lines of `systemctl show` for one unit.
@@ -211,7 +211,6 @@ impl UnitProperties<'_> {
         let condition = self.read_condition(report.stop_jobs.contains(id));
         let restarts = self.get("NRestarts").parse().unwrap_or(0);
         let has_exited_cleanly = condition == UnitCondition::Idle || report.clean_exits.contains(id);
-        let started = Duration::from_micros(self.get("ExecMainStartTimestampMonotonic").parse().unwrap_or(0));
 
         UnitHealth {
             names: self.list_names(&["Id", "Names"]),
@@ -222,7 +221,7 @@ impl UnitProperties<'_> {
             main_pid: self.get("MainPID").to_owned(),
             restarts,
             has_crashed: condition == UnitCondition::Restarting || restarts > 0 && !has_exited_cleanly,
-            age: report.uptime.saturating_sub(started),
+            age: report.ages.get(id).copied().unwrap_or_default(),
             peers: report.peers.iter().filter(|(_, unit)| *unit == id).map(|(peer, _)| *peer).collect(),
             is_wanted: false,
             was_broken: false,
@@ -261,8 +260,11 @@ impl RunningServices {
                 }
                 Some(("StopJob", unit)) => drop(report.stop_jobs.insert(unit)),
                 Some(("CleanExit", unit)) => drop(report.clean_exits.insert(unit)),
-                Some(("Uptime", seconds)) => {
-                    report.uptime = Duration::try_from_secs_f64(seconds.parse().unwrap_or(0.0)).unwrap_or_default();
+                Some(("Age", value)) => {
+                    let (unit, seconds) = value.split_once(' ').unwrap_or_default();
+                    report
+                        .ages
+                        .insert(unit, Duration::try_from_secs_f64(seconds.parse().unwrap_or(0.0)).unwrap_or_default());
                 }
                 Some((name, value)) => drop(properties.0.insert(name, value)),
                 None => units.push(std::mem::take(&mut properties)),

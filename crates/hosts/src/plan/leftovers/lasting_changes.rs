@@ -3,7 +3,7 @@
 
 use super::service_settings::SETTING_REASON;
 use super::staying_data::StayingData;
-use super::{LeftoverReport, Leftovers};
+use super::{Leftover, LeftoverReport, Leftovers};
 use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
@@ -25,6 +25,8 @@ const RISKY: &str = "taking it back could break a login or the next boot";
 pub struct LastingChanges {
     /// Edits with a secret, and the edits of older versions of suil, are not remembered.
     edits: BTreeMap<ResourceId, Option<RememberedEdit>>,
+    /// The edits that go without a prune, because the data has a new version of them.
+    replaced_edits: BTreeSet<ResourceId>,
     /// The files that have lost their last edit with a secret. The name of such an edit may be secret too.
     files_with_secrets: Vec<String>,
     /// The units that may be masked or stopped, each with true if suil has masked it.
@@ -62,8 +64,16 @@ impl LastingChanges {
             changes.commands.extend(has_run.then(|| command.subject.as_str().into()));
         }
 
-        for edit in memory.edits.iter().filter(|edit| !subjects.contains(edit.id.as_str())) {
-            changes.edits.insert(edit.id.clone(), Some(RememberedEdit::clone(edit)));
+        let new_edits = list_new_edits(memory, resources);
+        for edit in &memory.edits {
+            let has_left = !subjects.contains(edit.id.as_str());
+            let mut candidates = new_edits.iter().filter(|new| has_left || new.name() == edit.id.name());
+
+            let is_replaced = candidates.any(|new| edit.is_replaced_by(&***new));
+            if is_replaced || has_left {
+                changes.edits.insert(edit.id.clone(), Some(RememberedEdit::clone(edit)));
+                changes.replaced_edits.extend(is_replaced.then(|| edit.id.clone()));
+            }
         }
         if modules.iter().any(|name| name == CRON_MODULE) {
             changes.edits.retain(|id, _| !id.find_edited_file().is_some_and(is_crontab));
@@ -75,6 +85,10 @@ impl LastingChanges {
             }
         }
         changes
+    }
+
+    pub fn list_edits(&self) -> Vec<ResourceId> {
+        self.edits.keys().cloned().collect()
     }
 
     pub fn requests(&self) -> Vec<FactRequest> {
@@ -98,6 +112,16 @@ impl LastingChanges {
     }
 }
 
+/// The edits in the data that the node does not remember in this form.
+fn list_new_edits<'a>(memory: &NodeMemory, resources: &'a [Arc<dyn Resource>]) -> Vec<&'a Arc<dyn Resource>> {
+    let known: BTreeMap<&ResourceId, &RememberedEdit> = memory.edits.iter().map(|edit| (&edit.id, &**edit)).collect();
+    let is_new = |edit: &&Arc<dyn Resource>| match known.get(&edit.id()) {
+        Some(known) => RememberedEdit::new(&***edit, known.has_copy) != **known,
+        None => memory.find_note(edit.id().as_str()).is_none_or(|note| note.declared.is_none()),
+    };
+    resources.iter().filter(|resource| resource.as_edit().is_some() && resource.is_wanted()).filter(is_new).collect()
+}
+
 impl Leftovers {
     /// Comes after the other decisions, since a file that is removed or restored takes its edits along.
     pub fn add_lasting_changes(&mut self, changes: &LastingChanges, facts: &Facts) {
@@ -109,7 +133,12 @@ impl Leftovers {
                 Some(remembered) if !remembered.has_copy => {}
                 Some(remembered) => {
                     let may_remove = changes.has_created(path, facts) && !self.declared.has_path(path);
-                    self.add_edit(id, build_reversal(remembered, may_remove, facts), &file, facts);
+                    let reversal = build_reversal(remembered, may_remove, facts);
+                    if changes.replaced_edits.contains(id) {
+                        self.add_replaced_edit(reversal, &file);
+                    } else {
+                        self.add_edit(id, reversal, &file, facts);
+                    }
                 }
                 None => self.add_edit(id, None, &file, facts),
             }
@@ -119,6 +148,7 @@ impl Leftovers {
             let is_listed =
                 changes.edits.iter().any(|(id, edit)| edit.is_none() && id.find_edited_file() == Some(path));
             if !is_listed && self.read_staying_file(path, facts).is_some() {
+                self.lasting_edits.push(ResourceId::new("file", path));
                 let thing = ResourceId::new("edit", &format!("with a secret in {path}"));
                 self.further_reports.push(LeftoverReport::staying(&thing, "suil does not store secrets to find it by"));
             }
@@ -147,9 +177,26 @@ impl Leftovers {
         (!is_pruned && !self.declared.has_whole_path(path) && *file.follow_links().0 == PathType::File).then_some(file)
     }
 
+    /// A file for logins first gets the new line, so that it is never without both.
+    fn add_replaced_edit(&mut self, reversal: Option<RevertedEdit>, file: &PathState) {
+        let Some((reversal, text)) = reversal.zip(file.content.as_deref()) else { return };
+        if !matches!(reversal.judge(text), EditState::InForce(_)) || find_final_reason(&reversal).is_some() {
+            return;
+        }
+
+        let id = reversal.id();
+        let is_of_logins = id.find_edited_file().into_iter().chain(file.real.as_deref()).any(is_access_path);
+        let turn = if is_of_logins && self.has_left_data(&id) { RemovalTurn::Rights } else { RemovalTurn::Units };
+        let mut leftover =
+            Leftover { fate: Some(TAKEN_BACK), ..Leftover::new(id, Arc::new(reversal), (turn, usize::MAX)) };
+        leftover.revoke();
+        self.found.push(leftover);
+    }
+
     fn add_edit(&mut self, id: &ResourceId, reversal: Option<RevertedEdit>, file: &PathState, facts: &Facts) {
         let Some((reversal, text)) = reversal.zip(file.content.as_deref()) else {
             let reason = "suil does not know what it has replaced; `ensure: absent` removes it";
+            self.lasting_edits.push(id.clone());
             self.further_reports.push(LeftoverReport::staying(id, reason));
             return;
         };
@@ -163,11 +210,12 @@ impl Leftovers {
             _ if id.find_edited_file().into_iter().chain(file.real.as_deref()).any(is_risky) => RISKY,
             _ if find_final_reason(&reversal).is_some() => "it is `final`",
             _ if !self.takes_changes_back => NEEDS_SETTING,
-            _ if self.is_setting_of_staying_service(id, facts) => SETTING_REASON,
+            _ if self.jobs.holds_setting(id) => SETTING_REASON,
             // The data may have a new edit for the same line, so the old one goes first.
             EditState::InForce(_) => return self.add(Arc::new(reversal), (RemovalTurn::Units, usize::MAX), TAKEN_BACK),
         };
 
+        self.lasting_edits.push(id.clone());
         let reversal = reversal.describe_entry(facts);
         self.further_reports.push(LeftoverReport { reversal, ..LeftoverReport::staying(id, reason) });
     }

@@ -3,7 +3,7 @@
 use super::{Leftover, Leftovers, StayingRight};
 use crate::resource::accounts::authorized_key::{find_key_user, parse_public_key};
 use crate::resource::accounts::key_removal::list_keys;
-use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::removal::build_removal;
 use crate::resource::{Facts, Reach, Resource, ResourceId};
 use std::sync::Arc;
@@ -71,16 +71,9 @@ impl Leftovers {
                 let Some(removal) = build_removal(&id) else { continue };
                 self.found.retain(|leftover| leftover.id != id);
                 self.found.push(Leftover {
-                    id,
-                    origin: ManagedOrigin::Made,
-                    removal: removal.resource,
-                    rank: removal.rank,
-                    guard: removal.rule.guard,
                     part_of: Some((*module).to_owned()),
-                    kept: None,
-                    own_digests: Vec::new(),
-                    is_covered: false,
-                    fate: None,
+                    guard: removal.rule.guard,
+                    ..Leftover::new(id, removal.resource, removal.rank)
                 });
             }
         }

@@ -83,6 +83,13 @@ impl<'a> PackageSurvey<'a> {
     /// Completes the leftovers with the answer to the second question.
     pub fn finish(mut self, mut packages: LeavingPackages, answer: &str) {
         let contents = PackageContents::parse(answer);
+        let servers: BTreeSet<String> =
+            contents.list_running_units().into_iter().map(|(_, name)| name.clone()).collect();
+        let has_service =
+            |name: &&String| servers.contains(*name) || !packages.graph.list_companions(name).is_disjoint(&servers);
+        self.leftovers.serviceless_packages =
+            packages.dropped.iter().filter(|name| !has_service(name)).cloned().collect();
+
         packages.keep_unknown();
         packages.keep_used(&contents, &self.list_users(&packages, &contents));
 

@@ -1,20 +1,13 @@
-//! Keys, sudo rules and the groups of administrators that have left the data are revoked without a prune. Releases before 0.3.0 kept
+//! Keys, sudo rules and groups that have left the data are revoked without a prune. Releases before 0.3.0 kept
 //! some of them, and people may have come to rely on those, so they wait for a prune.
 
 use super::{Leftover, Leftovers, LoginSudo, PRUNE_MODULE, exists};
-use crate::resource::files::file_access;
-use crate::resource::node_memory::{
-    AppliedRun, MEMBERSHIP, ManagedList, ManagedOrigin, NodeMemory, name_path_subject, name_subject,
-};
-use crate::resource::{
-    Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId, build_resource, to_membership_id,
-    to_user_id,
-};
-use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
-use suil_base::core::PlainValue;
+use crate::resource::node_memory::{AppliedRun, ManagedOrigin, NodeMemory, name_path_subject, name_subject};
+use crate::resource::{Facts, RemovalTurn, ResourceId};
+use std::collections::BTreeSet;
 
 /// A key or a sudo rule that has left the data, but must not be revoked.
+#[derive(Clone)]
 pub(in crate::plan) struct StayingRight {
     /// ``the key `anna@desk` of deploy``
     pub description: String,
@@ -29,7 +22,7 @@ fn list_lasting_runs(memory: &NodeMemory) -> impl Iterator<Item = &AppliedRun> {
 }
 
 /// `None` if only older releases have compared the list with the data.
-fn recall_old_rights(memory: &NodeMemory) -> Option<&[ResourceId]> {
+pub(super) fn recall_old_rights(memory: &NodeMemory) -> Option<&[ResourceId]> {
     match memory.list_runs().next() {
         None if memory.has_empty_list() => Some(&[]),
         _ => list_lasting_runs(memory).find_map(|run| run.old_rights.as_deref()),
@@ -108,71 +101,6 @@ impl Leftovers {
                 leftover.revoke();
             }
         }
-    }
-
-    /// For each user who has left the data but stays on the node: the resource that takes away the groups of administrators which suil
-    /// has given. Other groups stay, because the user's service may still run and need them.
-    pub fn list_former_admins(&self, memory: &NodeMemory, ssh_user: &str) -> Vec<(ResourceId, Arc<dyn Resource>)> {
-        let mut groups_by_user: BTreeMap<&str, Vec<&str>> = BTreeMap::new();
-        for (id, origin) in memory.managed.iter().filter(|(id, _)| id.kind() == MEMBERSHIP) {
-            let Some((user, group)) = id.name().split_once(": ") else { continue };
-            if origin == ManagedOrigin::Made && file_access::GROUPS.contains(&group) && user != ssh_user {
-                groups_by_user.entry(user).or_default().push(group);
-            }
-        }
-
-        let mut admins = Vec::new();
-        for (user, groups) in groups_by_user.into_iter().filter(|(user, _)| self.has_left_data(&to_user_id(user))) {
-            let attributes = PlainValue::from_iter([(
-                "not_groups",
-                PlainValue::from_iter(groups.iter().copied().map(PlainValue::from)),
-            )]);
-            let removal = build_resource("user", user, &attributes, None, None).ok();
-            admins.extend(removal.map(|removal| (to_membership_id(user, &groups.join(", ")), removal)));
-        }
-        admins
-    }
-
-    /// Revokes the groups of [`Leftovers::list_former_admins`]. `other_lists` are those of other nodes on the same machine.
-    pub fn revoke_admin_groups(
-        &mut self,
-        admins: Vec<(ResourceId, Arc<dyn Resource>)>,
-        other_lists: &ManagedList,
-        memory: &NodeMemory,
-        facts: &Facts,
-    ) {
-        for (id, removal) in admins {
-            let changes = removal.compare(facts, &PlannedEffects::default(), false).unwrap_or_default();
-            let is_member = changes.first().is_some_and(|change| !change.removed_parts.is_empty());
-            let is_pruned = self.list_pruned().any(|pruned| pruned == removal.id());
-            if !is_member || is_pruned || other_lists.contains(&removal.id()) {
-                continue;
-            }
-
-            let mut leftover = Leftover {
-                id,
-                origin: ManagedOrigin::Found,
-                removal,
-                rank: (RemovalTurn::Rights, usize::MAX),
-                guard: RemovalGuard::Never,
-                part_of: None,
-                kept: None,
-                own_digests: Vec::new(),
-                is_covered: false,
-                fate: None,
-            };
-
-            // Older releases kept these groups even with `prune: yes`.
-            let has_prune_flag = self.prune && !self.lacks_prune_flag;
-            if has_prune_flag || !leftover.may_be_old_right(memory) {
-                leftover.revoke();
-                self.found.push(leftover);
-            } else {
-                let description = format!("user {}", leftover.id.name().replacen(": ", " in group ", 1));
-                self.old_rights.push((leftover.id, description));
-            }
-        }
-        self.sort();
     }
 
     /// The old rights as the node is to remember them. A run that knows only a part of the data passes on what the node knows.

@@ -1,13 +1,56 @@
-//! Keeps the settings that cannot be taken from a service. Without a restart, their removal would take effect unchecked, at the
-//! next boot.
+//! Decides about the job of each service that has left the data but stays on the node. Its settings go together, with a restart, or
+//! they stay together with what they may need. Half of a job would only fail at the service's next start.
 
 use super::{Leftover, Leftovers, exists};
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
-use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId};
+use crate::resource::originals::list_replaced_files;
+use crate::resource::services::service::{REVIVAL_ENTRY, UnitState, add_suffix, find_template};
+use crate::resource::services::service_files::{ChangedPath, ServiceFiles};
+use crate::resource::services::unit::find_unit_of_path;
+use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, TriggerAction, is_access_unit};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
 pub(super) const SETTING_REASON: &str = "a service that stays needs it";
+pub(super) const COMPANION_REASON: &str = "it left the data with settings that stay, and they may need it";
+
+#[derive(Clone, Default)]
+pub struct ServiceJobs {
+    /// What ties the things that have left the data to services, each with the path of its cause.
+    triggers: Vec<(Option<String>, RememberedTrigger)>,
+    /// The staying services whose settings go. `None` for the first attempt, which lets all of them go.
+    released: Option<BTreeSet<ResourceId>>,
+    /// The staying services that keep their settings.
+    held: BTreeSet<ResourceId>,
+    keeps_settings: bool,
+}
+
+impl ServiceJobs {
+    /// The triggers of this resource, and of the other resources of its path.
+    pub fn list_triggers_of(&self, cause: &ResourceId) -> impl Iterator<Item = &RememberedTrigger> {
+        let (cause, path) = (cause.clone(), find_only_path(cause));
+        let is_tied = move |(own_path, trigger): &&(Option<String>, RememberedTrigger)| {
+            trigger.cause == cause || trigger.action != TriggerAction::Run && path.is_some() && *own_path == path
+        };
+        self.triggers.iter().filter(is_tied).map(|(_, trigger)| trigger)
+    }
+
+    pub fn holds(&self, service: &ResourceId) -> bool {
+        self.held.contains(service)
+    }
+
+    pub(super) fn keeps_settings(&self) -> bool {
+        self.keeps_settings
+    }
+
+    pub(super) fn holds_setting(&self, cause: &ResourceId) -> bool {
+        self.list_triggers_of(cause).any(|trigger| self.holds(&trigger.target))
+    }
+}
+
+fn find_only_path(id: &ResourceId) -> Option<String> {
+    <[String; 1]>::try_from(id.footprint().paths).ok().map(|[path]| path)
+}
 
 impl Leftover {
     pub(super) fn is_prunable(&self) -> bool {
@@ -28,7 +71,7 @@ impl Leftover {
 
 impl Leftovers {
     /// The services that have left the data, and that still run or start at boot after `--prune`.
-    pub fn list_staying_services(&self, facts: &Facts) -> BTreeSet<ResourceId> {
+    fn list_staying_services(&self, facts: &Facts) -> BTreeSet<ResourceId> {
         let pruned = self.found.iter().filter(|leftover| leftover.is_prunable());
         let mut pruned_units = self.ending_units.clone();
         pruned_units.extend(pruned.flat_map(|leftover| leftover.id.footprint().units));
@@ -41,28 +84,134 @@ impl Leftovers {
         self.found.iter().filter(stays).map(|leftover| leftover.id.clone()).collect()
     }
 
-    /// Keeps what triggers such a service, and `final` changes of services that are still in the data. Returns the requests for
-    /// [`Leftovers::keep_mentioned`].
-    pub fn keep_service_settings(&mut self, memory: &NodeMemory, facts: &Facts) -> Vec<FactRequest> {
-        let staying_services = self.list_staying_services(facts);
+    /// The paths that have left the data, each with its resource. `edits` are those that have left the data too.
+    fn list_left_paths(&self, edits: &[ResourceId]) -> Vec<(ResourceId, ChangedPath)> {
+        let files = self
+            .found
+            .iter()
+            .filter(|one| matches!(one.rank.0, RemovalTurn::Units | RemovalTurn::Files | RemovalTurn::Links));
+        let with_path = |id: &ResourceId| Some((id.clone(), ChangedPath { path: find_only_path(id)?, is_tree: false }));
+        files.map(|leftover| &leftover.id).chain(edits).filter_map(with_path).collect()
+    }
+
+    /// Asks which of these paths belong to a service that may stay.
+    pub fn build_ownership_script(&self, edits: &[ResourceId], facts: &Facts) -> Option<String> {
+        let units = Vec::from_iter(self.list_staying_services(facts).iter().map(|service| add_suffix(service.name())));
+        let paths = self.list_left_paths(edits);
+
+        let is_needed = !units.is_empty() && !paths.is_empty();
+        is_needed
+            .then(|| ServiceFiles::build_script(units.iter().map(String::as_str), paths.iter().map(|(_, path)| path)))
+    }
+
+    /// Collects the triggers that the node remembers, and those that follow from its answer.
+    pub fn find_triggers(&mut self, edits: &[ResourceId], files: &ServiceFiles, memory: &NodeMemory, facts: &Facts) {
+        let has_left = |trigger: &&RememberedTrigger| {
+            !self.declared.contains(&trigger.cause) && !self.declared.resources.contains(&trigger.cause)
+        };
+        let remembered = memory.triggers.values().flatten().map(|trigger| &**trigger).filter(has_left);
+        let mut triggers: Vec<RememberedTrigger> = remembered.cloned().collect();
+
+        let paths = self.list_left_paths(edits);
+        for service in self.list_staying_services(facts) {
+            let unit = add_suffix(service.name());
+            let runs_once = UnitState::read(facts, &unit).is_ok_and(|state| state.runs_once());
+
+            for (cause, changed) in &paths {
+                let action = match find_unit_of_path(&changed.path) {
+                    Some(own) if own == unit || find_template(&unit) == Some(own.clone()) => {
+                        unit.ends_with(".service").then_some(TriggerAction::Restart)
+                    }
+                    Some(_) => None,
+                    None => files.find_reaction(&unit, changed),
+                };
+                let is_known = memory.list_triggers_of(cause).any(|known| known.target == service);
+
+                if let Some(action) =
+                    action.filter(|action| !is_known && (!runs_once || *action == TriggerAction::Reload))
+                {
+                    triggers.push(RememberedTrigger {
+                        cause: cause.clone(),
+                        action,
+                        target: service.clone(),
+                        final_reason: None,
+                    });
+                }
+            }
+        }
+        self.jobs.triggers = triggers.into_iter().map(|trigger| (find_only_path(&trigger.cause), trigger)).collect();
+    }
+
+    /// After a first attempt, which is `self`: returns the `undecided` leftovers for a second one, if some job cannot go as a whole.
+    pub fn prepare_second_attempt(
+        &self,
+        mut undecided: Leftovers,
+        memory: &NodeMemory,
+        facts: &Facts,
+    ) -> Option<Leftovers> {
+        let (held, released): (BTreeSet<_>, BTreeSet<_>) =
+            self.list_staying_services(facts).into_iter().partition(|service| self.must_hold(service, memory, facts));
+        if held.is_empty() {
+            return None;
+        }
+
+        // Nothing shows which packages a setting needs. One with a service of its own is another job.
+        undecided.jobs.keeps_settings = true;
+        for leftover in
+            undecided.found.iter_mut().filter(|one| one.rank.0 == RemovalTurn::Packages && one.is_prunable())
+        {
+            if self.serviceless_packages.contains(leftover.id.name()) {
+                leftover.kept = Some(COMPANION_REASON);
+            }
+        }
+        undecided.jobs.released = Some(released);
+        Some(undecided)
+    }
+
+    /// True if the service has settings that left the data, and not all of them may go.
+    fn must_hold(&self, service: &ResourceId, memory: &NodeMemory, facts: &Facts) -> bool {
+        let find_trigger = |cause: &ResourceId| self.jobs.list_triggers_of(cause).find(|one| one.target == *service);
+        let is_overwritten = |path: &str| list_replaced_files(&memory.managed).any(|replaced| replaced == path);
+
+        let mut has_settings = false;
+        let mut is_blocked = self.lasting_edits.iter().any(|edit| find_trigger(edit).is_some());
+        for leftover in self.found.iter().filter(|one| !one.is_covered && exists(&*one.removal, facts)) {
+            let (Some(trigger), Some((path, _))) = (find_trigger(&leftover.id), leftover.removal.claim()) else {
+                continue;
+            };
+
+            has_settings |= leftover.origin == ManagedOrigin::Made;
+            is_blocked |= match leftover.origin {
+                ManagedOrigin::Made => leftover.kept.is_some() || trigger.final_reason.is_some(),
+                ManagedOrigin::Found => is_overwritten(path),
+            };
+        }
+
+        let unit = add_suffix(service.name());
+        let has_run_without_them = UnitState::read(facts, &unit).is_ok_and(|state| state.is_up())
+            && !memory.managed.contains(&ResourceId::new(REVIVAL_ENTRY, &unit));
+        is_blocked || has_settings && (is_access_unit(&unit) || !has_run_without_them)
+    }
+
+    /// Keeps the settings of the services that hold them, and `final` changes of services that are still in the data. Returns the
+    /// requests for [`Leftovers::keep_mentioned`].
+    pub fn keep_service_settings(&mut self, facts: &Facts) -> Vec<FactRequest> {
+        if let Some(released) = &self.jobs.released {
+            self.jobs.held = &self.list_staying_services(facts) - released;
+        }
+
         let is_needed = |trigger: &RememberedTrigger| {
-            staying_services.contains(&trigger.target)
+            self.jobs.holds(&trigger.target)
                 || trigger.final_reason.is_some() && self.declared.contains(&trigger.target)
         };
-
         for leftover in self.found.iter_mut().filter(|leftover| leftover.is_prunable()) {
-            if memory.list_triggers_of(&leftover.id).any(is_needed) {
+            if self.jobs.list_triggers_of(&leftover.id).any(is_needed) {
                 leftover.kept = Some(SETTING_REASON);
             }
         }
 
         let files = self.quote_kept_files();
         self.found.iter().filter_map(|leftover| leftover.request_mention(&files)).collect()
-    }
-
-    pub(super) fn is_setting_of_staying_service(&self, id: &ResourceId, facts: &Facts) -> bool {
-        let staying_services = self.list_staying_services(facts);
-        NodeMemory::read(facts).list_triggers_of(id).any(|trigger| staying_services.contains(&trigger.target))
     }
 
     /// Keeps the accounts and paths that the kept settings name, such as the user of a pool or a folder for logs.

@@ -3,7 +3,8 @@
 use super::{ModuleInput, OperationDraft, OperationPosition};
 use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
 use crate::resource::{
-    CommandGuard, Effect, Facts, OperationVerb, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction,
+    ActionCode, CommandGuard, Effect, Facts, OperationVerb, RemovalTurn, Resource, ResourceChange, ResourceId,
+    ResourceTrigger, ServiceStep, TriggerAction,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -20,7 +21,7 @@ struct ResourceReaction<'a> {
     turn: OperationPosition,
     /// The module index and the resource of each declaration. The first one is compared with the facts.
     sites: Vec<(usize, &'a Arc<dyn Resource>)>,
-    /// Files that no trigger names: those in a folder that it watches, and removed ones.
+    /// The causes that no declaration names: other writers of its paths, removed files, and files that belong to the service.
     implied: Vec<(usize, ResourceTrigger)>,
 }
 
@@ -35,23 +36,31 @@ impl ResourceReaction<'_> {
         self.sites.iter().flat_map(|(_, resource)| resource.needs())
     }
 
-    /// Adds a trigger for each changed file in a folder that a trigger names as `FOLDER/*`.
-    fn add_watched_files(&mut self, changed: &BTreeSet<ResourceId>) {
-        let mut watched = Vec::new();
-        for (m, ResourceTrigger { on, action }) in self.triggers() {
-            let Some(folder) = on.name().strip_suffix("/*") else { continue };
-            let inside = changed.iter().filter(|id| find_folder(id).as_deref() == Some(folder));
-            watched.extend(inside.map(|id| (m, ResourceTrigger { on: id.clone(), action })));
+    /// A trigger is tied to its path, whichever resource changes that. Only a command tells the edits of one file apart.
+    fn add_triggers_by_path(&mut self, changed: &ChangedPaths) {
+        let mut by_path = Vec::new();
+        for (module, ResourceTrigger { on, action }) in self.triggers() {
+            let writers = match on.name().strip_suffix("/*") {
+                Some(folder) => changed.by_folder.get(folder),
+                None if action == TriggerAction::Run && on.find_edited_file().is_some() => None,
+                None => find_only_path(&on).and_then(|path| changed.by_file.get(&path)),
+            };
+            let others = writers.into_iter().flatten().filter(|writer| **writer != on && **writer != self.id);
+            by_path.extend(others.map(|writer| (module, ResourceTrigger { on: writer.clone(), action })));
         }
-        self.implied.extend(watched);
+
+        // The edits of one file would otherwise name each other.
+        let mut known: BTreeSet<_> = self.triggers().map(|(_, trigger)| (trigger.on, trigger.action)).collect();
+        by_path.retain(|(_, trigger)| known.insert((trigger.on.clone(), trigger.action)));
+        self.implied.extend(by_path);
     }
 
-    /// Adds the triggers that the node remembers. They belong to the last declaration, which for a service is the one of
-    /// `--prune`, so that they stay pending whatever the data says later.
+    /// Adds the triggers that the data does not name. They belong to the last declaration. For a service whose setting is removed, that is
+    /// the one of `--prune`, so that they stay pending whatever the data says later.
     fn add_remembered_triggers(&mut self, remembered: &[&RememberedTrigger]) {
         let Some((module, _)) = self.sites.last() else { return };
-        let own = remembered.iter().filter(|trigger| trigger.target == self.id);
-        self.implied.extend(own.map(|one| (*module, ResourceTrigger { on: one.cause.clone(), action: one.action })));
+        let own = remembered.iter().map(|one| (*module, ResourceTrigger { on: one.cause.clone(), action: one.action }));
+        self.implied.extend(own);
     }
 
     /// For files that an older version of suil wrote, the node remembers no triggers. Guesses a reload if the service reads other
@@ -75,6 +84,37 @@ impl ResourceReaction<'_> {
         });
         owed.reduce(|first, other| if other.1 > first.1 { other } else { first })
     }
+}
+
+/// The resources whose operations change each file, and a path in each folder.
+#[derive(Default)]
+struct ChangedPaths {
+    by_file: BTreeMap<String, BTreeSet<ResourceId>>,
+    by_folder: BTreeMap<String, BTreeSet<ResourceId>>,
+}
+
+impl ChangedPaths {
+    fn new(steps: &[OperationDraft]) -> ChangedPaths {
+        let mut changed = ChangedPaths::default();
+        for step in steps.iter().filter(|step| !step.change.traits.triggers_nothing) {
+            let is_removal = step.change.verb == OperationVerb::Remove;
+
+            for id in &step.ids {
+                let emptied = (is_removal && id.has_removal_turn(RemovalTurn::Folders)).then(|| id.name().to_owned());
+                for folder in find_folder(id).into_iter().chain(emptied) {
+                    changed.by_folder.entry(folder).or_default().insert(id.clone());
+                }
+                if let Some(path) = find_only_path(id).filter(|_| !step.change.replaces.is_empty()) {
+                    changed.by_file.entry(path).or_default().insert(id.clone());
+                }
+            }
+        }
+        changed
+    }
+}
+
+fn find_only_path(id: &ResourceId) -> Option<String> {
+    <[String; 1]>::try_from(id.footprint().paths).ok().map(|[path]| path)
 }
 
 fn find_folder(id: &ResourceId) -> Option<String> {
@@ -126,26 +166,19 @@ fn find_reactions<'a>(inputs: &'a [ModuleInput], facts: &Facts, owned: &OwnedPat
         }
     }
 
-    let remembered: Vec<&RememberedTrigger> = inputs.iter().flat_map(|input| &input.remembered).collect();
+    let mut remembered: BTreeMap<&ResourceId, Vec<&RememberedTrigger>> = BTreeMap::new();
+    for trigger in inputs.iter().flat_map(|input| &input.remembered) {
+        remembered.entry(&trigger.target).or_default().push(trigger);
+    }
+
     reactions.retain_mut(|reaction| {
+        reaction.add_remembered_triggers(remembered.get(&reaction.id).map_or(&[], Vec::as_slice));
+
         let is_due = |(module, resource): &(usize, &Arc<dyn Resource>)| {
             owned.find_foreign_change(&***resource, facts).is_some()
-                || inputs
-                    .get(*module)
-                    .is_some_and(|input| input.is_prune() && input.owed.contains_key(reaction.id.as_str()))
+                || inputs.get(*module).is_some_and(|input| find_recorded_trigger(&***resource, input).is_some())
         };
-        let may_react = reaction.triggers().next().is_some() || reaction.sites.iter().any(is_due);
-
-        if may_react
-            || reaction
-                .sites
-                .last()
-                .and_then(|(module, _)| inputs.get(*module))
-                .is_some_and(|input| !input.remembered.is_empty())
-        {
-            reaction.add_remembered_triggers(&remembered);
-        }
-        may_react || !reaction.implied.is_empty()
+        reaction.triggers().next().is_some() || reaction.sites.iter().any(is_due)
     });
     reactions
 }
@@ -162,9 +195,10 @@ pub(super) fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: 
     let is_forgotten = |step: &&OperationDraft| step.subjects.iter().all(|subject| memory.find_note(subject).is_none());
     let removed: Vec<ResourceId> =
         steps.iter().filter(is_pruned).filter(is_forgotten).flat_map(|step| step.ids.clone()).collect();
+    let changed_paths = ChangedPaths::new(steps);
     for reaction in &mut idle {
         reaction.guess_removed_files(&removed);
-        reaction.add_watched_files(&stirred);
+        reaction.add_triggers_by_path(&changed_paths);
     }
     let mut pending: Vec<(ResourceReaction<'_>, PendingReaction)> = Vec::new();
     loop {
@@ -199,12 +233,39 @@ pub(super) fn add_triggered_steps(inputs: &[ModuleInput], facts: &Facts, steps: 
         let (reaction, owed) = pending.remove(next);
         waiting.remove(&reaction.id);
         let own = own_steps.remove(&reaction.id).unwrap_or_default();
+        tie_starts_to_causes(&reaction, steps, &own, &changed);
         if let Some(step) = build_reaction_step(&reaction, owed, facts, (steps, &own), &changed) {
             for id in &step.ids {
                 let turn = changed.entry(id.clone()).or_insert(step.turn);
                 *turn = (*turn).max(step.turn);
             }
             steps.push(step);
+        }
+    }
+}
+
+/// Makes the start of a service depend on the changes that its declaration does not name. Its package may have started it before them.
+fn tie_starts_to_causes(
+    reaction: &ResourceReaction<'_>,
+    steps: &mut [OperationDraft],
+    own: &[usize],
+    changed: &BTreeMap<ResourceId, OperationPosition>,
+) {
+    for at in own {
+        let Some(OperationDraft { turn, change, .. }) = steps.get_mut(*at) else { continue };
+        let (Some(service), ActionCode::Service { steps, .. }) = (&mut change.service, &mut change.action.code) else {
+            continue;
+        };
+
+        let is_earlier = |cause: &&ResourceId| changed.get(cause).is_some_and(|position| position < turn);
+        for cause in reaction.implied.iter().map(|(_, trigger)| &trigger.on).filter(is_earlier) {
+            if !service.reacts_to.contains(cause) {
+                service.reacts_to.push(cause.clone());
+                steps
+                    .iter_mut()
+                    .filter(|step| **step == ServiceStep::Start)
+                    .for_each(|step| *step = ServiceStep::StartAnew);
+            }
         }
     }
 }
@@ -280,13 +341,11 @@ fn build_reaction_step(
 /// that a command was not run.
 fn find_recorded_trigger(resource: &dyn Resource, want: &ModuleInput) -> Option<(TriggerAction, String)> {
     let pending = want.owed.get(resource.id().as_str())?;
-    if want.is_prune() {
-        return Some((pending.action, pending.why.clone()));
-    }
-
-    let action = resource.triggers().iter().map(|trigger| trigger.action).max()?;
-    // A service that only needs a reload is not restarted.
-    let action = if pending.action == TriggerAction::Reload { TriggerAction::Reload } else { action };
+    let is_service = resource.id().has_removal_turn(RemovalTurn::Services);
+    let action = match pending.action {
+        TriggerAction::Reload | TriggerAction::Restart if is_service || want.is_prune() => pending.action,
+        _ => resource.triggers().iter().map(|trigger| trigger.action).max()?,
+    };
     Some((action, pending.why.clone()))
 }
 
@@ -296,7 +355,7 @@ const AFTER: usize = usize::MAX;
 /// The last position at which each resource changes.
 fn find_last_positions(steps: &[OperationDraft]) -> BTreeMap<ResourceId, OperationPosition> {
     let mut turns: BTreeMap<ResourceId, OperationPosition> = BTreeMap::new();
-    for step in steps {
+    for step in steps.iter().filter(|step| !step.change.traits.triggers_nothing) {
         for id in &step.ids {
             let turn = turns.entry(id.clone()).or_insert(step.turn);
             *turn = (*turn).max(step.turn);

@@ -50,6 +50,8 @@ pub struct PlanEvidence {
     pub lock_holder: Option<String>,
     /// The user of the data, if the run logs in as another one, and the node neither has nor gets that user.
     pub missing_login_user: Option<String>,
+    /// What the script of each [`Obstacle`](crate::resource::Obstacle) has printed.
+    pub obstacles: BTreeMap<String, Vec<String>>,
     pub accidental_groups: Vec<AccidentalGroup>,
     /// The new users whose `uid` owns files already, each with the first of these paths.
     pub inherited_files: BTreeMap<String, Vec<String>>,

@@ -16,7 +16,7 @@ pub mod evidence;
 #[cfg(test)]
 mod tests;
 
-pub use checks::{check_machine, check_plan, check_run};
+pub use checks::{check_machine, check_plan, check_run, list_obstacle_scripts};
 pub use concern::Concern;
 pub use decision::{Decision, decide};
 

@@ -58,6 +58,18 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     }))
 }
 
+/// The kind of the list's entry for a user whom `members` has added. Its name is `USER: GROUP`.
+pub const MEMBER: &str = "member";
+
+pub fn to_member_entry(user: &str, group: &str) -> ResourceId {
+    ResourceId::new(MEMBER, &format!("{user}: {group}"))
+}
+
+/// Whether a `group` has this user in its `members`. `None` if it has no such list.
+pub fn has_member(group: &dyn Resource, user: &str) -> Option<bool> {
+    Some(group.wanted().get("members")?.as_list()?.contains(&PlainValue::from(user)))
+}
+
 /// Checks that all tools accept the name of an account.
 ///
 /// # Errors
@@ -124,7 +136,14 @@ impl Resource for GroupResource {
         let mut words = vec![self.name(), &gid, if self.system { "yes" } else { "no" }];
         let joined = self.members.as_ref().map(|members| members.join(","));
         words.extend(joined.as_deref());
+
+        let after = self.members.as_ref().unwrap_or(&found);
+        let list_lacking = |all: &[String], others: &[String]| {
+            all.iter().filter(|user| !others.contains(user)).map(|user| to_member_entry(user, self.name())).collect()
+        };
         Ok(vec![ResourceChange {
+            made_parts: list_lacking(after, &found),
+            removed_parts: list_lacking(&found, after),
             verb: if there { OperationVerb::Change } else { OperationVerb::Create },
             title: format!("{} group {}", if there { "change" } else { "create" }, self.name()),
             diff,

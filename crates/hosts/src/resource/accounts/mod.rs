@@ -3,7 +3,7 @@
 mod account_limits;
 mod account_number;
 pub(crate) mod authorized_key;
-pub(super) mod group;
+pub(crate) mod group;
 pub mod key_removal;
 pub(super) mod sudoer;
 pub(super) mod user;

@@ -4,7 +4,7 @@ use super::account_limits::AccountLimits;
 use super::account_number::{read_account_id, warn_of_new_number};
 use super::authorized_key::find_key_user;
 use super::group::{check_account_name, must_be_local};
-use super::user_login::{HomeStep, HomeWish, ShellState, check_login_shell, refuses_logins};
+use super::user_login::{HomeStep, HomeWish, ShellState, ask_for_services, check_login_shell, refuses_logins};
 use super::{authorized_key, group, key_removal};
 use crate::common_methods;
 use crate::resource::AttributeType::{Flag, Number, Text, Texts};
@@ -290,7 +290,9 @@ impl Resource for UserResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        self.with_left_groups(facts)?.with_initial_shell(facts).plan_account(facts, effects, force)
+        let mut user = self.with_left_groups(facts)?;
+        user.not_groups.retain(|group| self.not_groups.contains(group) || !self.is_declared_member(group, effects));
+        user.with_initial_shell(facts).plan_account(facts, effects, force)
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
@@ -411,6 +413,7 @@ impl UserResource {
             let (mut words, expected) = self.list_login_words(&account, there, home, &shell);
             words.extend(locked.then(|| "unlock=yes".to_owned()));
             changes.push(ResourceChange {
+                obstacles: Vec::from_iter(ask_for_services(&account, fields, effects)),
                 judged_then: expected.map(ChangeNote::Precondition),
                 revokes: if there { self.list_lost_access(fields) } else { Vec::new() },
                 ..self.change_account(account, there, &read_groups(fields), words)
@@ -501,6 +504,11 @@ impl UserResource {
             not_groups.extend(left);
         }
         Ok(UserResource { not_groups, not_groups_if: None, ..self.clone() })
+    }
+
+    fn is_declared_member(&self, group: &str, effects: &PlannedEffects) -> bool {
+        let mut groups = effects.declared.iter().filter(|one| one.kind() == group::KIND.name && one.name() == group);
+        groups.any(|declared| group::has_member(&**declared, self.name()) == Some(true))
     }
 
     fn to_membership(&self, group: &str) -> ResourceId {
@@ -683,7 +691,8 @@ impl UserResource {
         }
         let list = &NodeMemory::read(facts).managed;
         let is_own = |id: &&ResourceId| {
-            [authorized_key::KIND.name, MEMBERSHIP].contains(&id.kind()) && find_key_user(id.name()) == self.name()
+            [authorized_key::KIND.name, MEMBERSHIP, group::MEMBER].contains(&id.kind())
+                && find_key_user(id.name()) == self.name()
         };
         Ok(ResourceChange {
             removed_parts: list.iter().map(|(id, _)| id).filter(is_own).cloned().collect(),

@@ -1,7 +1,7 @@
 //! Checks what a user needs to log in: a home folder and a login shell.
 
 use crate::resource::files::path::add_place;
-use crate::resource::{AttributeDiff, Effect, FactFields, PlannedEffects, Resource};
+use crate::resource::{AttributeDiff, Effect, FactFields, Obstacle, PlannedEffects, Resource, ResourceDiff};
 use suil_base::core::Problem;
 
 /// The change of an existing user's home folder.
@@ -71,6 +71,22 @@ impl HomeStep {
         };
         AttributeDiff { name: "home folder".to_owned(), before, after: Some(after) }
     }
+}
+
+/// usermod refuses a new home or number while the user has processes.
+pub fn ask_for_services(account: &ResourceDiff, fields: &FactFields, effects: &PlannedEffects) -> Option<Obstacle> {
+    let uid = fields.text("uid").filter(|_| !effects.follows_command)?;
+    let changed = account.attributes.iter().find(|attribute| ["home", "uid"].contains(&attribute.name.as_str()))?;
+
+    let stopped = effects
+        .settled
+        .iter()
+        .filter(|resource| !resource.is_wanted() || resource.wanted().get("running") == Some(&false.into()));
+    let stopped = Vec::from_iter(stopped.flat_map(|resource| resource.id().footprint().units));
+    let call = ["print_services_of_user", &uid].into_iter().chain(stopped.iter().map(String::as_str));
+
+    let help = "give that service `running: no`, and the user `needs: [service NAME]`, for one apply";
+    Some(Obstacle::new(call, format!("its `{}` cannot change while it is in use", changed.name), help))
 }
 
 /// True for a shell that refuses every login on purpose.

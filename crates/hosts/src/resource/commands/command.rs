@@ -1,7 +1,9 @@
 //! `command`: a shell command that runs if a guard says that it is needed, or if another resource changed.
 
 use super::command_settings::{CommandSettings, ScriptGuard};
+use super::script_failures::{find_interpreter, prepare_script};
 use super::script_lines::build_numbered_script;
+use super::unfinished_command::{self, StartNote};
 use crate::common_methods;
 use crate::resource::AttributeType::{Code, Flag, Ids, Number, Pairs, Text};
 use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
@@ -16,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: ATTRIBUTES,
     build,
     join: None,
-    facts: &[("test", &["status"])],
+    facts: &[("test", &["status"]), (unfinished_command::FACT, &["state=finished", "state=unfinished note changed"])],
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,
@@ -27,11 +29,8 @@ pub const KIND: ResourceKind = ResourceKind {
 };
 
 const ATTRIBUTES: &[Attribute] = &[
-    Code.named(
-        "run",
-        "a shell command, or a list of arguments; a script of several lines stops at the first line that fails",
-    )
-    .required(),
+    Code.named("run", "a shell command, or a list of arguments; a script stops at the first command that fails")
+        .required(),
     Text.named("cwd", "the working directory, like Ansible's `chdir`; `~anna` is anna's home"),
     Text.named("creates", "a path; the command runs only if this path is missing"),
     Code.named("unless", "a shell command as a test; `run` is skipped if the test succeeds"),
@@ -64,6 +63,8 @@ struct CommandResource {
     run: String,
     cwd: Option<String>,
     creates: Option<String>,
+    /// Set for `creates` in a command of the user. Stock modules create that path last.
+    start_note: Option<StartNote>,
     unless: Option<String>,
     only_if: Option<String>,
     preview: Option<String>,
@@ -81,16 +82,19 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(path) => from.absolute_path(&format!("`{key}`"), &path).map(Some),
         None => Ok(None),
     };
+    let (creates, settings) = (path("creates")?, CommandSettings::read(from)?);
+    let noted_path = creates.as_ref().filter(|_| !from.place.is_some_and(is_stock_place));
     let command = CommandResource {
+        start_note: noted_path.map(|path| StartNote::new(path, settings.attempts)),
         common: from.common(from.name)?,
         run,
         cwd: from.text("cwd")?.filter(|cwd| is_home(cwd)).map_or_else(|| path("cwd"), |home| Ok(Some(home)))?,
-        creates: path("creates")?,
+        creates,
         unless: from.text("unless")?,
         only_if: from.text("only_if")?,
         preview: from.text("preview")?,
         triggered_by: from.ids("triggered_by")?,
-        settings: CommandSettings::read(from)?,
+        settings,
         guard: ScriptGuard::read(from)?,
     };
     if command.run.trim().is_empty() {
@@ -145,11 +149,21 @@ impl Resource for CommandResource {
         Some(DriftAdvice { note: Some(note), help: help.to_owned().into() })
     }
 
-    fn warn(&self, _: &Facts) -> Option<Problem> {
-        let name = self.settings.find_self_reference()?;
-        let warning =
-            Problem::warning(format!("command `{}`: `${name}` in its `environment` is not expanded", self.name()));
-        Some(warning.help(format!("write the whole value, or begin `run` with `export {name}=…:${name}`")))
+    fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
+        let note = self.start_note.as_ref()?.find_if_outdated(facts)?;
+        let what = format!(
+            "command `{}` has not finished, so it would run again, but {} has changed since",
+            self.name(),
+            self.creates.as_ref()?
+        );
+
+        let help = format!("if someone has finished it by hand, delete {note} on the node");
+        Some(LastingDifference {
+            problem: path::add_place(self, Problem::new(what).help(help)),
+            blocks: vec![self.id()],
+            consent: Some(self.name().to_owned()),
+            ..LastingDifference::default()
+        })
     }
 
     /// A command that creates the folder itself prepares its mount.
@@ -161,7 +175,8 @@ impl Resource for CommandResource {
     fn requests(&self) -> Vec<FactRequest> {
         let tests = [&self.unless, &self.only_if].into_iter().flatten().map(|test| self.test(test));
         let paths = self.creates.iter().map(|path| path::request_path(path, ContentDetail::Nothing));
-        tests.chain(paths).chain(self.settings.user.iter().map(|user| request_account(user))).collect()
+        let account = self.settings.user.iter().map(|user| request_account(user));
+        tests.chain(paths).chain(account).chain(self.start_note.iter().map(StartNote::request)).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -200,7 +215,11 @@ impl Resource for CommandResource {
             true => GuardVerdict::Later(self.describe_guards()),
             false => self.check_guards(facts, effects).map_err(|words| path::unknown_state_problem(self, &words))?,
         };
-        Ok(self.change(verdict).into_iter().collect())
+        let mut change = self.change(verdict);
+        if let Some(change) = change.as_mut().filter(|_| self.is_unfinished(facts)) {
+            change.remarks.push(("again", "an earlier run has started it, and it has not finished".to_owned()));
+        }
+        Ok(Vec::from_iter(change))
     }
 
     fn triggers(&self) -> Vec<ResourceTrigger> {
@@ -259,7 +278,7 @@ impl CommandResource {
         let mut later = false;
         if let Some(creates) = &self.creates {
             let found = PathState::read(facts, &path::request_path(creates, ContentDetail::Nothing))?;
-            if found.kind != PathType::Missing {
+            if found.kind != PathType::Missing && !self.is_unfinished(facts) {
                 return Ok(GuardVerdict::Done);
             }
         }
@@ -286,6 +305,31 @@ impl CommandResource {
         Ok(if later { GuardVerdict::Later(self.describe_guards()) } else { GuardVerdict::Run })
     }
 
+    fn is_unfinished(&self, facts: &Facts) -> bool {
+        self.start_note.as_ref().is_some_and(|note| note.is_unfinished(facts))
+    }
+
+    /// A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of processes. `set -e`
+    /// stays on, so a command of several lines ends at the first failure.
+    fn build_run(&self, code: &str) -> String {
+        let run = self.add_surroundings(code);
+        match &self.settings.user {
+            Some(_) => self.settings.run_as_user(format!("set -e\n{run}")) + "\n",
+            None => format!("(\nset +u\n{run}\n)\n"),
+        }
+    }
+
+    fn build_checked_script(&self) -> String {
+        let code = prepare_script(&self.run);
+        let user = self.settings.user.as_deref();
+
+        let numbered = find_interpreter(&self.run)
+            .is_none()
+            .then(|| build_numbered_script(&self.add_surroundings(""), &code, user));
+        let script = numbered.flatten().unwrap_or_else(|| self.build_run(&code));
+        self.start_note.as_ref().map_or(script.clone(), |note| note.surround(&script))
+    }
+
     fn describe_guards(&self) -> String {
         let guards = [
             self.creates.as_ref().map(|path| format!("`{path}` is missing")),
@@ -300,7 +344,9 @@ impl CommandResource {
         let mut questions = String::new();
         if let Some(creates) = &self.creates {
             let why = shell::quote(&format!("`{creates}` is there"));
-            questions.push_str(&format!("[ ! -e {} ] || no_longer_needed {why}\n", shell::quote(creates)));
+            let is_unfinished = self.start_note.as_ref().map(|note| format!(" || {}", note.build_test()));
+            let is_needed = format!("[ ! -e {} ]{}", shell::quote(creates), is_unfinished.unwrap_or_default());
+            questions.push_str(&format!("{is_needed} || no_longer_needed {why}\n"));
         }
         for (word, test) in [("unless", &self.unless), ("only_if", &self.only_if)] {
             let Some(test) = test else { continue };
@@ -331,13 +377,7 @@ impl CommandResource {
                 Some(ChangeNote::Guards(words))
             }
         };
-        // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
-        // processes. `set -e` stays on, so a command of several lines ends at the first failure.
-        let run = self.add_surroundings(&self.run);
-        let run = match &self.settings.user {
-            Some(_) => self.settings.run_as_user(format!("set -e\n{run}")) + "\n",
-            None => format!("(\nset +u\n{run}\n)\n"),
-        };
+        let run = self.build_run(&self.run);
         script.push_str(&run);
         let surround = |code: &str| self.build_test(&format!("set -e\n{code}"));
         Some(ResourceChange {
@@ -347,11 +387,7 @@ impl CommandResource {
             undo: self.guard.build_undo(&script, !self.triggered_by.is_empty(), surround),
             action: OperationAction::script(script),
             shown_code: (self.name() != self.run.trim()).then(|| self.run.clone()),
-            numbered_script: build_numbered_script(
-                &self.add_surroundings(""),
-                &self.run,
-                self.settings.user.as_deref(),
-            ),
+            checked_script: (!self.place().is_some_and(is_stock_place)).then(|| self.build_checked_script()),
             judged_then,
             preview: self.preview.as_ref().map(|preview| self.add_surroundings(preview)),
             guards_access: self.guard.guards_access,

@@ -52,17 +52,10 @@ impl CommandSettings {
         Ok(CommandSettings { user, environment: read_environment(from)?, attempts })
     }
 
-    /// Finds a variable such as `PATH=/opt/bin:$PATH`.
-    pub fn find_self_reference(&self) -> Option<&str> {
-        let refers_to_itself = |(name, value): &&(String, String)| {
-            value.split(':').any(|part| part == format!("${name}") || part == format!("${{{name}}}"))
-        };
-        self.environment.iter().find(refers_to_itself).map(|(name, _)| name.as_str())
-    }
-
     /// The script in the environment of the settings. It still has to run as their user.
     pub fn add_environment(&self, script: &str) -> String {
-        let exports = self.environment.iter().map(|(name, value)| format!("export {name}={}\n", shell::quote(value)));
+        let exports =
+            self.environment.iter().map(|(name, value)| format!("export {name}={}\n", quote_value(name, value)));
         exports.collect::<String>() + script
     }
 
@@ -145,6 +138,23 @@ impl ScriptGuard {
             runs_again: self.runs_again(),
             ..Undo::saves(run.contains("keep_for_undo").then_some(NodeState::KeptByScript))
         }
+    }
+}
+
+/// In a list such as `PATH=/opt/bin:$PATH`, the variable's own name means its present value. Any other `$` is text.
+fn quote_value(name: &str, value: &str) -> String {
+    let parts = Vec::from_iter(value.split(':'));
+    let is_own_name = |part: &&str| **part == format!("${name}") || **part == format!("${{{name}}}");
+    let Some(at) = parts.iter().position(is_own_name).filter(|_| parts.len() > 1) else {
+        return shell::quote(value).to_string();
+    };
+
+    // An empty item would mean the current folder.
+    let [before, after] = [parts.get(..at), parts.get(at + 1..)].map(|parts| parts.unwrap_or_default().join(":"));
+    match (before.is_empty(), after.is_empty()) {
+        (true, _) => format!("\"${{{name}:+${name}:}}\"{}", shell::quote(&after)),
+        (false, true) => format!("{}\"${{{name}:+:${name}}}\"", shell::quote(&before)),
+        (false, false) => format!("{}\"${{{name}:+:${name}}}\":{}", shell::quote(&before), shell::quote(&after)),
     }
 }
 

@@ -5,5 +5,7 @@ pub mod command_settings;
 pub(super) mod health_check;
 pub(super) mod in_force;
 pub(super) mod probe;
+pub mod script_failures;
 pub mod script_lines;
+pub(super) mod unfinished_command;
 pub(super) mod wait;

@@ -1,7 +1,7 @@
 //! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive replaces
 //! the files of the old one, and keeps all others. A file beside the folder says which archive it is from, and which files it had.
 
-use super::known_address::{to_address_entry, warn_of_new_address};
+use super::known_address::{KnownAddresses, build_check_script, to_address_entry};
 use super::web_source;
 use crate::common_methods;
 use crate::resource::AttributeType::{Number, Text, Texts};
@@ -140,6 +140,47 @@ impl Resource for ArchiveResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let mut changes = self.compare_folder(facts, effects, force)?;
+        let ArchiveSource::Url(url) = &self.source else { return Ok(changes) };
+
+        let addresses = KnownAddresses::read(self, url, facts);
+        match changes.iter_mut().find(|change| change.diff.attributes.iter().any(|one| one.name == "archive")) {
+            Some(unpacking) => addresses.forget_others(unpacking),
+            None if addresses.has_changed => {
+                let action = OperationAction::script(build_check_script(url, &self.sha256, ""));
+                changes.insert(0, addresses.build_check(self, url, action));
+            }
+            None => {}
+        }
+        Ok(changes)
+    }
+
+    fn tools(&self) -> Vec<&'static str> {
+        KIND.tools.iter().chain(self.list_unpackers()).copied().collect()
+    }
+
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let ArchiveSource::Url(url) = &self.source else { return None };
+        Some(to_address_entry(self, url, Some(&self.sha256)))
+    }
+
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        Some((self.name(), PathClaim::Whole))
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        let fields = FactFields::from_pairs([("state", "full"), ("mark", &self.mark())]);
+        facts.insert(self.request(), FactAnswer::Known(fields));
+    }
+}
+
+impl ArchiveResource {
+    fn compare_folder(
+        &self,
+        facts: &Facts,
+        effects: &PlannedEffects,
+        force: bool,
+    ) -> Result<Vec<ResourceChange>, Problem> {
         let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         let mark = fields.text("mark").unwrap_or_default();
         let state = fields.text("state").unwrap_or_default();
@@ -225,30 +266,6 @@ impl Resource for ArchiveResource {
         }])
     }
 
-    fn tools(&self) -> Vec<&'static str> {
-        KIND.tools.iter().chain(self.list_unpackers()).copied().collect()
-    }
-
-    fn scope_entry(&self) -> Option<ResourceId> {
-        let ArchiveSource::Url(url) = &self.source else { return None };
-        Some(to_address_entry(self, url, &self.sha256))
-    }
-
-    fn warn(&self, facts: &Facts) -> Option<Problem> {
-        warn_of_new_address(self, facts)
-    }
-
-    fn claim(&self) -> Option<(&str, PathClaim)> {
-        Some((self.name(), PathClaim::Whole))
-    }
-
-    fn simulate(&self, facts: &mut Facts) {
-        let fields = FactFields::from_pairs([("state", "full"), ("mark", &self.mark())]);
-        facts.insert(self.request(), FactAnswer::Known(fields));
-    }
-}
-
-impl ArchiveResource {
     /// The file beside the folder that says which archive it is from.
     fn mark_path(&self) -> String {
         let (folder, name) = self.name().rsplit_once('/').unwrap_or_default();

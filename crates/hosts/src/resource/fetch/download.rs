@@ -1,6 +1,6 @@
 //! `download`: a file from a web server.
 
-use super::known_address::{to_address_entry, warn_of_new_address};
+use super::known_address::{KnownAddresses, build_check_script, to_address_entry};
 use super::web_source::{self, ControlDownload};
 use crate::file_methods;
 use crate::resource::AttributeType::{Flag, Pairs, Text};
@@ -29,8 +29,11 @@ pub const KIND: ResourceKind = ResourceKind {
 const ATTRIBUTES: &[Attribute] = &[
     Text.named("url", "the HTTP or HTTPS address of the file").required(),
     Text.named("sha256", "the file's checksum, as `sha256sum` prints it").required_when("without `trusted`"),
-    Flag.named("trusted", "`yes` accepts the file without a checksum, and downloads it only if it is missing")
-        .defaults_to("no"),
+    Flag.named(
+        "trusted",
+        "`yes` accepts the file without a checksum, and downloads it if it is missing or has a new `url`",
+    )
+    .defaults_to("no"),
     Attribute::OWNER,
     Attribute::GROUP,
     Attribute::FILE_MODE,
@@ -98,11 +101,23 @@ impl Resource for DownloadResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        // Without a digest, an existing file is not downloaded again.
-        let force = force && self.file.sha256.is_some();
+        let Some(source) = &self.source else { return self.file.compare(facts, effects, false) };
+        let addresses = KnownAddresses::read(self, &source.url, facts);
+
+        // Without a digest, an existing file is downloaded again only from a new address.
+        let force = if source.sha256.is_some() { force } else { addresses.has_changed };
         let mut changes = self.file.compare(facts, effects, force)?;
-        let Some(source) = &self.source else { return Ok(changes) };
+        if addresses.has_changed && changes.iter().all(|change| change.action.uploads.is_empty()) {
+            changes.insert(0, addresses.build_check(self, &source.url, self.check_address(source)));
+            return Ok(changes);
+        }
+
         for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
+            addresses.forget_others(change);
+            change.traits.follows_memory = force && addresses.has_changed && change.verb != OperationVerb::Create;
+            if change.diff.attributes.iter().all(|attribute| attribute.name != "content") && addresses.has_changed {
+                change.remarks.push(("url", source.url.clone()));
+            }
             let content = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content");
             if let Some(content) = content {
                 let digest = source.sha256.as_ref().and_then(|sha256| sha256.get(..12));
@@ -125,11 +140,7 @@ impl Resource for DownloadResource {
 
     fn scope_entry(&self) -> Option<ResourceId> {
         let source = self.source.as_ref()?;
-        Some(to_address_entry(self, &source.url, source.sha256.as_ref()?))
-    }
-
-    fn warn(&self, facts: &Facts) -> Option<Problem> {
-        warn_of_new_address(self, facts)
+        Some(to_address_entry(self, &source.url, source.sha256.as_deref()))
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
@@ -142,6 +153,18 @@ impl Resource for DownloadResource {
 }
 
 impl DownloadResource {
+    fn check_address(&self, source: &Arc<ControlDownload>) -> OperationAction {
+        if !self.by_node {
+            // The control machine compares the digest before it uploads anything.
+            let script = OperationAction::script("rm -f -- \"$1\"\n");
+            return script.with_upload(FileContent::Download(source.clone()), Some("/var/tmp/download"));
+        }
+
+        let headers = if source.headers.is_empty() { "" } else { " \"$1\"" };
+        let script = build_check_script(&source.url, source.sha256.as_deref().unwrap_or("-"), headers);
+        OperationAction { uploads: upload_headers(&source.headers), ..OperationAction::script(script) }
+    }
+
     fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
         let found =
             PathState::read(facts, &self.file.request()).map_err(|words| path::unknown_state_problem(self, &words))?;

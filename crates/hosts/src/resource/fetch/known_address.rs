@@ -1,33 +1,97 @@
-//! The address from which a file with a digest came. suil does not download a file that has the digest, so a new address
-//! with the digest of the old release would change nothing.
+//! The address from which a file or an archive came. The node cannot show it, so a new address would otherwise change nothing.
 //!
-//! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address.
+//! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address. SHA256 is
+//! `-` for a trusted download.
 
 use crate::resource::node_memory::NodeMemory;
-use crate::resource::{Facts, Resource, ResourceId};
-use suil_base::core::{Problem, digest};
+use crate::resource::{Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, Undo};
+use suil_base::core::{digest, shell};
 
 const ENTRY: &str = "address";
+/// The beginnings of the parameters that sign an address. They change while the file stays the same.
+const SIGNATURES: &[&str] = &[
+    "awsaccesskeyid=",
+    "expires=",
+    "key-pair-id=",
+    "policy=",
+    "se=",
+    "sig=",
+    "signature=",
+    "st=",
+    "token=",
+    "x-amz-",
+    "x-goog-",
+];
+
+fn shorten(digest: &str) -> &str {
+    digest.get(..12).unwrap_or(digest)
+}
+
+fn digest_address(url: &str) -> String {
+    shorten(&digest::sha256(url.as_bytes())).to_owned()
+}
+
+fn remove_signature(url: &str) -> String {
+    let Some((start, query)) = url.split_once('?') else { return url.to_owned() };
+    let is_signature = |parameter: &&str| SIGNATURES.iter().any(|name| parameter.to_lowercase().starts_with(name));
+    format!("{start}?{}", Vec::from_iter(query.split('&').filter(|parameter| !is_signature(parameter))).join("&"))
+}
 
 /// The entry of a resource in the node's list.
-pub fn to_address_entry(resource: &dyn Resource, url: &str, sha256: &str) -> ResourceId {
-    let url = digest::sha256(url.as_bytes());
-    let [sha256, url] = [sha256, &url].map(|digest| digest.get(..12).unwrap_or_default());
+pub fn to_address_entry(resource: &dyn Resource, url: &str, sha256: Option<&str>) -> ResourceId {
+    let [sha256, url] = [shorten(sha256.unwrap_or("-")), &digest_address(&remove_signature(url))].map(str::to_owned);
     ResourceId::new(ENTRY, &format!("{sha256} {} {url}", resource.name()))
 }
 
-/// Warns if the list has the path and the digest of the resource only with another address.
-pub fn warn_of_new_address(resource: &dyn Resource, facts: &Facts) -> Option<Problem> {
-    let entry = resource.scope_entry()?;
-    let (start, _) = entry.as_str().rsplit_once(' ')?;
-    let list = &NodeMemory::read(facts).managed;
-    let is_other = |id: &ResourceId| id.as_str().rsplit_once(' ').is_some_and(|(known, _)| known == start);
-    if list.contains(&entry) || !list.iter().any(|(id, _)| is_other(id)) {
-        return None;
+/// What the node's list says about the path of a resource.
+pub struct KnownAddresses {
+    /// True if it has addresses, and not the present one.
+    pub has_changed: bool,
+    outdated: Vec<ResourceId>,
+}
+
+impl KnownAddresses {
+    pub fn read(resource: &dyn Resource, url: &str, facts: &Facts) -> KnownAddresses {
+        let memory = NodeMemory::read(facts);
+        let present = [digest_address(url), digest_address(&remove_signature(url))];
+
+        let (mut entries, mut has_present) = (Vec::new(), false);
+        for entry in memory.managed.list_kind(ENTRY) {
+            let Some((path, address)) = entry.name().split_once(' ').and_then(|(_, rest)| rest.rsplit_once(' ')) else {
+                continue;
+            };
+            if path == resource.name() {
+                has_present |= present.iter().any(|digest| digest == address);
+                entries.push(entry.clone());
+            }
+        }
+
+        let has_changed = !entries.is_empty() && !has_present;
+        entries.retain(|entry| Some(entry) != resource.scope_entry().as_ref());
+        KnownAddresses { has_changed, outdated: entries }
     }
-    let what = format!("{} `{}`: `url` has changed, but `sha256` has not", resource.kind(), resource.name());
-    let warning = Problem::warning(what)
-        .note("suil downloads nothing while the node has the content of that digest")
-        .help("for a new release, set its `sha256`; for a mirror, this warning disappears after the next change of the node");
-    Some(warning)
+
+    pub fn forget_others(&self, change: &mut ResourceChange) {
+        change.removed_parts.extend(self.outdated.iter().cloned());
+    }
+
+    /// The change for a new address with the old checksum. A mirror passes, and a new release fails.
+    pub fn build_check(&self, resource: &dyn Resource, url: &str, action: OperationAction) -> ResourceChange {
+        let mut change = ResourceChange {
+            verb: OperationVerb::Run,
+            title: format!("check the new address of {}", resource.name()),
+            remarks: vec![("url", url.to_owned())],
+            action,
+            undo: Undo::needless(),
+            ..ResourceChange::default()
+        };
+        (change.traits.triggers_nothing, change.traits.follows_memory) = (true, true);
+        self.forget_others(&mut change);
+        change
+    }
+}
+
+/// `headers` is empty, or the word for their upload.
+pub fn build_check_script(url: &str, sha256: &str, headers: &str) -> String {
+    format!("{}{headers}\n", shell::join(["check_download", url, sha256]))
 }

@@ -5,6 +5,7 @@ use super::checkout;
 use crate::common_methods;
 use crate::resource::AttributeType::{Code, Flag, Pairs, Text, Texts};
 use crate::resource::commands::command_settings::CommandSettings;
+use crate::resource::commands::script_failures::prepare_script;
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::services::job_user::{check_job_user, request_account};
@@ -272,6 +273,7 @@ impl ReleaseResource {
 
     /// Build tools keep caches in the home folder, which the account of a service often lacks.
     fn build_script(&self, code: &str) -> String {
+        let code = prepare_script(code);
         self.settings.add_environment(&format!("[ -w \"$HOME\" ] || HOME=${{STATE_DIRECTORY:-$PWD}}\n{code}"))
     }
 

@@ -152,11 +152,16 @@ impl Resource for AclResource {
             false => NodeMemory::read(facts).managed.is_made(&self.to_default_entry()),
         };
         let guards_access = found.is_access_path(&self.path);
+
+        let mut action = self.build_action(account, self.rights, tidies);
+        if verb == OperationVerb::Change && self.list.is_empty() && tidies && wider.is_none() {
+            action.surround("", &(suil_base::core::shell::join(["acl_narrow_mask", &self.path]) + "\n"));
+        }
         Ok(vec![ResourceChange {
             verb,
             title: format!("{word} the ACL {}", self.name()),
             diff,
-            action: self.build_action(account, self.rights, tidies),
+            action,
             made_parts: is_first_default.then(|| self.to_default_entry()).into_iter().collect(),
             judged_then,
             guards_access,

@@ -278,20 +278,26 @@ impl DirectoryResource {
         path::request_path(&self.common.name, ContentDetail::Nothing)
     }
 
-    /// The parent folders that would get the access of this one, from the top down.
+    /// The parent folders that would get the access of this one, from the top down. In its owner's home, they get at least the owner.
     fn request_parents(&self) -> Vec<(&str, FactRequest)> {
-        let folders = self.parent_folders().into_iter().rev().filter(|_| self.shares_access);
+        let home = self.access.owner.as_ref().filter(|_| self.present).map(|owner| format!("/home/{owner}/"));
+        let is_shared =
+            |folder: &&str| self.shares_access || home.as_ref().is_some_and(|home| folder.starts_with(home));
+
+        let folders = self.parent_folders().into_iter().rev().filter(is_shared);
         folders.map(|folder| (folder, path::request_path(folder, ContentDetail::Nothing))).collect()
     }
 
     fn make_parents(&self, facts: &Facts, effects: &PlannedEffects) -> Vec<ResourceChange> {
+        let mode = self.initial_access.mode.filter(|_| self.shares_access);
+        let parent_access = DesiredAccess { mode, ..self.initial_access.clone() };
         let make = |(folder, request): (&str, FactRequest)| {
             let (found, effect) = (PathState::read(facts, &request).ok()?, Effect::Path(folder.to_owned()));
-            let access = self.initial_access.script_arguments(&found, None);
+            let access = parent_access.script_arguments(&found, None);
             (found.kind == PathType::Missing && !effects.has(&effect)).then(|| ResourceChange {
                 verb: OperationVerb::Create,
                 title: format!("make directory {folder}"),
-                diff: ResourceDiff { attributes: self.initial_access.new_attributes(&found), text: None },
+                diff: ResourceDiff { attributes: parent_access.new_attributes(&found), text: None },
                 action: OperationAction::script(format!("make_directory {} {access}\n", shell::quote(folder))),
                 // A package or a new account may bring the folder first.
                 guard: Some(CommandGuard::only_if(&format!("[ ! -e {} ]", shell::quote(folder)), "the folder exists")),

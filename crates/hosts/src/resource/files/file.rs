@@ -391,6 +391,9 @@ impl FileResource {
                 let mode = format!("{}, unless the file exists by then", path::format_mode(self.access.default_mode));
                 change.remarks.push(("mode", mode));
             }
+            if is_brought && self.content.is_some() && !self.keep && self.is_named_after_new_package(effects) {
+                change.remarks.push(("note", "may replace the package's file".to_owned()));
+            }
             if fresh && self.access.lacks_reader() {
                 give_to_folder_owner(&mut change, real, found, facts);
             }
@@ -425,6 +428,20 @@ impl FileResource {
             brings: self.effects(),
             ..change
         }])
+    }
+
+    /// True for a path such as /etc/NAME.conf or /etc/NAME/NAME.conf. Folders such as `conf.d` are for the user's own files.
+    fn is_named_after_new_package(&self, effects: &PlannedEffects) -> bool {
+        let Some(rest) = self.path.strip_prefix("/etc/").filter(|_| !self.place().is_some_and(is_stock_place)) else {
+            return false;
+        };
+        let name = rest.trim_start_matches("default/").split(['/', '.']).next().unwrap_or(rest);
+
+        let is_of_name = |effect: &Effect| matches!(effect, Effect::NewPackage(package) if package.split('-').next() == Some(name) || package == name);
+        !rest.contains(".d/")
+            && !rest.contains("-available/")
+            && !rest.contains("-enabled/")
+            && effects.brought.iter().any(is_of_name)
     }
 
     fn replace_link(

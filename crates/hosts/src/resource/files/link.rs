@@ -95,7 +95,8 @@ impl Resource for LinkResource {
             PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
         // A file makes room only if the node can keep its original.
         let replaces_file = found.kind == PathType::File && self.target.is_some() && found.size <= originals::LARGEST;
-        if !matches!(found.kind, PathType::Missing | PathType::Link) && !replaces_file {
+        let replaces_folder = found.kind == PathType::Directory && self.target.is_some();
+        if !matches!(found.kind, PathType::Missing | PathType::Link) && !replaces_file && !replaces_folder {
             return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
         }
         let Some(target) = &self.find_target(facts) else {
@@ -121,15 +122,20 @@ impl Resource for LinkResource {
         let expects_file = found.kind == PathType::Missing && may_get_file;
         let preparation = match found.kind {
             PathType::File => format!("put_replaced_file={quoted}\n"),
+            PathType::Directory => path::RemovalCommand::EmptyFolder.to_script(self.name()),
             _ if expects_file => {
                 format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n")
             }
             _ => String::new(),
         };
 
-        let before = if replaces_file { Some(found.kind.noun()) } else { found.target.clone() };
+        let help = "a link replaces only an empty folder: move the folder away on the node, or use another path";
+        let obstacle = || Obstacle::new(["print_folder_content", self.name()], "the path is a directory", help);
+
+        let before = if replaces_file || replaces_folder { Some(found.kind.noun()) } else { found.target.clone() };
         Ok(vec![ResourceChange {
             preparation,
+            obstacles: Vec::from_iter(replaces_folder.then(obstacle)),
             made_parts: if expects_file { self.list_original_entry() } else { Vec::new() },
             replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },

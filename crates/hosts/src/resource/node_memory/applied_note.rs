@@ -4,7 +4,7 @@ use super::MemoryEntry;
 use crate::resource::files::path::PATH_FACT;
 use crate::resource::{Facts, Resource};
 use suil_base::core::secret_digest::{self, DigestForm, DigestKey};
-use suil_base::core::{Mask, digest};
+use suil_base::core::{Mask, PlainValue, digest};
 
 const KIND: &str = "applied";
 const NO_DIGEST: &str = "-";
@@ -65,9 +65,18 @@ fn build_keyed_digest(sha256: &str, facts: &Facts) -> Option<String> {
     Some(format!("{key_name}:{}", shorten_digest(&key.digest(sha256))))
 }
 
+/// The digest of a declaration that has no secret.
+pub fn digest_attributes(attributes: &PlainValue) -> String {
+    shorten_digest(&hash_attributes(attributes))
+}
+
+fn hash_attributes(attributes: &PlainValue) -> String {
+    digest::sha256(&serde_json::to_vec(attributes).unwrap_or_default())
+}
+
 /// Without a digest key, a declaration with a secret only tells whether the resource is wanted.
 pub fn digest_declaration(resource: &dyn Resource, has_secret: bool, facts: &Facts) -> String {
-    let sha256 = digest::sha256(&serde_json::to_vec(&resource.declaration().attributes).unwrap_or_default());
+    let sha256 = hash_attributes(&resource.declaration().attributes);
 
     if has_secret {
         build_keyed_digest(&sha256, facts).unwrap_or_else(|| resource.is_wanted().to_string())

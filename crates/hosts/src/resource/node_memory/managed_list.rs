@@ -50,6 +50,10 @@ impl ManagedList {
         self.0.iter().map(|(id, origin)| (id, *origin))
     }
 
+    pub fn list_kind<'a>(&'a self, kind: &'a str) -> impl Iterator<Item = &'a ResourceId> {
+        self.0.range(ResourceId::new(kind, "")..).map(|(id, _)| id).take_while(move |id| id.kind() == kind)
+    }
+
     pub fn contains(&self, id: &ResourceId) -> bool {
         self.0.contains_key(id)
     }

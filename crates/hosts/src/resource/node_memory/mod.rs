@@ -43,7 +43,8 @@ mod tests;
 mod undone_change;
 
 pub use applied_note::{
-    AppliedNote, WantedContent, digest_declaration, name_path_subject, name_secret_edit_subject, name_subject,
+    AppliedNote, WantedContent, digest_attributes, digest_declaration, name_path_subject, name_secret_edit_subject,
+    name_subject,
 };
 pub use applied_run::{AppliedRun, ApplyResult, UndoMark, WorkspaceIdentity};
 pub use managed_list::{MEMBERSHIP, ManagedList, ManagedOrigin};

@@ -1,17 +1,19 @@
 //! `debconf` of a package: the answers to the questions that its installation asks on Debian.
 
 use crate::resource::{ActionCode, FileContent, ResourceAttributes, ResourceChange};
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::{PlainValue, Problem, digest};
 
 const TYPES: [&str; 5] = ["string", "password", "boolean", "select", "multiselect"];
 const EXPECTED: &str =
     "expected a question and its type for each answer, such as `postfix/mailname string: example.com`";
 
-#[derive(Debug)]
+#[derive(Debug, Default)]
 pub struct DebconfAnswers {
     pub questions: Vec<String>,
     /// The input of `debconf-set-selections`. It may contain secrets, so it is uploaded and never shown.
     pub selections: String,
+    /// Each question that is no password, with the sha256 of its answer.
+    pub public_answers: Vec<[String; 2]>,
     /// A question with a secret answer whose type is not `password`. debconf stores those for all users to read.
     pub public_question: Option<String>,
 }
@@ -22,7 +24,7 @@ impl DebconfAnswers {
         let refuse = |fault: &str| from.attribute_problem("debconf", fault).expected(EXPECTED);
         let pairs = value.as_map().ok_or_else(|| refuse(&format!("is {}", value.type_name())))?;
 
-        let mut answers = DebconfAnswers { questions: Vec::new(), selections: String::new(), public_question: None };
+        let mut answers = DebconfAnswers::default();
         for (key, value) in pairs {
             let [question, kind] = key.split_whitespace().collect::<Vec<_>>()[..] else {
                 return Err(refuse(&format!("has no type for `{}`", key.escape_debug())));
@@ -39,6 +41,9 @@ impl DebconfAnswers {
             answers.selections += &format!("{} {question} {kind} {answer}\n", from.name);
             if kind != "password" && from.secrets.has_item("debconf", key) {
                 answers.public_question = Some(question.to_owned());
+            }
+            if kind != "password" {
+                answers.public_answers.push([question.to_owned(), digest::sha256(answer.as_bytes())]);
             }
             answers.questions.push(question.to_owned());
         }

@@ -163,6 +163,19 @@ fn check_word(from: &ResourceAttributes<'_>, what: &str, word: &str, wildcard: O
         .expected("expected letters, digits and `+._:~^/-`"))
 }
 
+impl PackageResource {
+    /// The answers of a new declaration for a package that was set up before, and prefers its own files.
+    fn find_late_answers(&self, facts: &Facts) -> Option<&DebconfAnswers> {
+        let answers = self.answers.as_ref().filter(|_| self.is_wanted())?;
+        let found = InstalledPackage::find(self.name(), facts).ok().filter(|found| found.tool == PackageTool::Apt)?;
+
+        let applied = NodeMemory::read(facts).find_note(&name_subject(self)).and_then(|note| note.declared.clone());
+        let is_unchanged =
+            [false, true].iter().any(|has_secret| applied == Some(digest_declaration(self, *has_secret, facts)));
+        (!is_unchanged && matches!(found.state, PackageState::Installed | PackageState::Leftovers)).then_some(answers)
+    }
+}
+
 impl Resource for PackageResource {
     common_methods!("package");
 
@@ -221,26 +234,23 @@ impl Resource for PackageResource {
     }
 
     /// Once a package is installed, its own files decide, and it may have erased a password.
+    /// debconf forgets most passwords, so the node cannot tell whether one is new.
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        self.answers.as_ref()?;
-        let found = InstalledPackage::find(self.name(), facts).ok()?;
-        if found.state == PackageState::Leftovers {
-            let what =
-                format!("package `{}` still has its earlier settings, which may override `debconf`", self.name());
-            return Some(Problem::warning(what).help("check its files after the run"));
-        }
+        let answers = self.find_late_answers(facts)?;
+        let what =
+            format!("package `{}` has been set up already, so a new password in `debconf` has no effect", self.name());
+        (answers.public_answers.len() < answers.questions.len())
+            .then(|| Problem::warning(what).help("set it with the package's own tools"))
+    }
 
-        let applied = NodeMemory::read(facts).find_note(&name_subject(self)).and_then(|note| note.declared.clone());
+    fn find_obstacle(&self, facts: &Facts) -> Option<Obstacle> {
+        let answers = self.find_late_answers(facts).filter(|answers| !answers.public_answers.is_empty())?;
+        let words = answers.public_answers.iter().flatten().map(String::as_str);
 
-        let is_unchanged =
-            [false, true].iter().any(|has_secret| applied == Some(digest_declaration(self, *has_secret, facts)));
-        (found.tool == PackageTool::Apt && found.state == PackageState::Installed && !is_unchanged).then(|| {
-            Problem::warning(format!(
-                "package `{}` is installed already, so new answers in `debconf` have no effect",
-                self.name()
-            ))
-            .help("change the files of the package instead")
-        })
+        let what = "its settings are on the node already, so a new answer in `debconf` would have no effect";
+        let help = "take that answer out of `debconf`, and set it in the package's own files. Or apply once with `ensure: purged`, \
+                    which deletes its settings and may delete its data";
+        Some(Obstacle::new(["print_new_answers"].into_iter().chain(words), what, help))
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {

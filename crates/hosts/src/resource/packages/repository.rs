@@ -181,7 +181,11 @@ impl Resource for RepositoryResource {
                 changes.push((path, change));
             }
         }
-        Ok(verb.map(|verb| self.merge_changes(changes, side, verb, &effects)).into_iter().collect())
+        let Some(verb) = verb else { return Ok(Vec::new()) };
+
+        let mut change = self.merge_changes(changes, side, verb, &effects);
+        change.obstacles.extend(self.ask_for_older_lists(side, &effects));
+        Ok(vec![change])
     }
 
     fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
@@ -212,6 +216,26 @@ impl Resource for RepositoryResource {
 impl RepositoryResource {
     fn files(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
         self.sides.iter().flat_map(|side| &side.files)
+    }
+
+    fn ask_for_older_lists(&self, side: &RepositoryFiles, effects: &PlannedEffects) -> Option<Obstacle> {
+        let is_read = side.tool == PackageTool::Apt && self.present && self.enabled && !effects.follows_command;
+        let (_, text) = side.files.last().filter(|_| is_read)?.texts().pop()?;
+        let read = |field: &str| text.lines().find_map(|line| line.strip_prefix(field));
+
+        let (addresses, suites, key) = (read("URIs: ")?, read("Suites: ")?, read("Signed-By: ")?);
+        let pairs =
+            addresses.split(' ').flat_map(|address| suites.split(' ').map(move |suite| format!("{address} {suite}")));
+        let pairs = Vec::from_iter(pairs).join(" ");
+
+        let changed = effects.settled.iter().flat_map(|resource| resource.id().footprint().paths);
+        let changed = Vec::from_iter(changed.filter(|path| path.starts_with("/etc/apt/sources.list")));
+        let call = ["print_contradicting_sources", &pairs, key, &side.source]
+            .into_iter()
+            .chain(changed.iter().map(String::as_str));
+
+        let help = "declare that list before the repository, as `file PATH: {ensure: absent}`, or remove its line with a `line`";
+        Some(Obstacle::new(call, "apt would refuse it, because an older list has the same address", help))
     }
 
     fn find_side(&self, facts: &Facts) -> Option<&RepositoryFiles> {

@@ -9,6 +9,7 @@ use crate::resource::AttributeType::{Any, Code, Flag, Ids, Nested, Text, Texts};
 use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::fetch::{archive, checkout};
 use crate::resource::files::{file_access, path};
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::OrderBy;
@@ -44,8 +45,14 @@ const ATTRIBUTES: &[Attribute] = &[
     Flag.named("running", "`yes` starts the service, and `no` stops it").if_omitted("unchanged"),
     Flag.named("enabled", "whether the service starts at boot").if_omitted("unchanged"),
     Flag.named("masked", "`yes` prevents every start of the service").if_omitted("unchanged"),
-    Ids.named("restart_on", "the service restarts after one of these resources has changed"),
-    Ids.named("reload_on", "the service reloads after one of these resources has changed"),
+    Ids.named(
+        "restart_on",
+        "the service restarts after one of these resources has changed; `[]` turns automatic restarts off",
+    ),
+    Ids.named(
+        "reload_on",
+        "the service reloads after one of these resources has changed; `[]` turns automatic reloads off",
+    ),
     Code.named(
         "check",
         "a shell command that validates the configuration before a restart or reload; `\"\"` turns the check off",
@@ -73,6 +80,10 @@ const ATTRIBUTES: &[Attribute] = &[
 ];
 
 const MASK_ENTRY: &str = "mask";
+/// The kind of the list's entry for a unit that suil has enabled.
+pub const BOOT_ENTRY: &str = "enabled";
+/// The same for a unit that started at boot but did not run when suil first met it. It may not work without suil's settings.
+pub const REVIVAL_ENTRY: &str = "revived";
 
 #[derive(Debug)]
 pub struct ServiceResource {
@@ -89,9 +100,27 @@ pub struct ServiceResource {
     watch_time: Option<Duration>,
     ready: Option<ServiceReadiness>,
     settings: ServiceSettings,
+    /// True if the data gives only its name. Then it is enabled only if it can be.
+    is_bare: bool,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+    Ok(Arc::new(read_service(from)?))
+}
+
+/// True if the declaration has nothing but a name.
+pub fn is_bare(resource: &dyn Resource) -> bool {
+    resource.kind() == KIND.name && resource.declaration().attributes.as_map().is_none_or(|map| map.is_empty())
+}
+
+/// The meaning of a bare declaration, if no other one says whether the service runs.
+pub fn start_bare_service(bare: &dyn Resource) -> BuiltResource {
+    let on = PlainValue::from_iter([("running", PlainValue::Bool(true)), ("enabled", PlainValue::Bool(true))]);
+    let service = read_service(&ResourceAttributes::new(KIND.name, bare.name(), &on, bare.place()))?;
+    Ok(Arc::new(ServiceResource { is_bare: true, ..service }))
+}
+
+fn read_service(from: &ResourceAttributes<'_>) -> Result<ServiceResource, Problem> {
     let of = |key: &str, action: TriggerAction| {
         Ok::<_, Problem>(from.ids(key)?.into_iter().map(move |on| ResourceTrigger { on, action }))
     };
@@ -120,7 +149,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     if watch_time > Some(ServiceGuard::LONGEST_WATCH_TIME) {
         return Err(from.attribute_problem("watch_time", "is too long").expected("expected up to `1h`"));
     }
-    Ok(Arc::new(ServiceResource {
+    Ok(ServiceResource {
         unit,
         common,
         running,
@@ -131,7 +160,8 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         watch_time,
         ready: ServiceReadiness::read(from)?,
         settings: ServiceSettings::read(from)?,
-    }))
+        is_bare: false,
+    })
 }
 
 fn find_footprint(name: &str) -> Footprint {
@@ -195,6 +225,12 @@ pub fn read_unit_name(from: &ResourceAttributes<'_>) -> Result<String, Problem> 
     Ok(add_suffix(from.name))
 }
 
+/// The template of an instance: `worker@.service` for `worker@1.service`.
+pub fn find_template(unit: &str) -> Option<String> {
+    let (name, rest) = unit.split_once('@')?;
+    Some(format!("{name}@.{}", rest.rsplit_once('.').map_or("service", |(_, suffix)| suffix)))
+}
+
 /// True for `worker@.service`: for systemd, a template is a file without a state.
 pub fn is_template(unit: &str) -> bool {
     unit.contains("@.")
@@ -213,14 +249,6 @@ impl Resource for ServiceResource {
 
     fn running_settings(&self, facts: &Facts) -> Option<&ServiceSettings> {
         UnitState::read(facts, &self.unit).is_ok_and(|found| found.is_up()).then_some(&self.settings)
-    }
-
-    fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let has_failed = UnitState::read(facts, &self.unit).ok()?.active == "failed";
-        (has_failed && self.running.is_none() && !self.triggers.is_empty()).then(|| {
-            Problem::warning(format!("service `{}` has failed, so suil does not restart or reload it", self.name()))
-                .help("start it by hand, or declare that it runs, for example in `services.units`")
-        })
     }
 
     fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
@@ -247,6 +275,9 @@ impl Resource for ServiceResource {
             if let Some(value) = value {
                 wanted.set(name, value);
             }
+        }
+        if self.is_bare {
+            wanted.set("bare", true);
         }
         if let Some(time) = self.watch_time {
             wanted.set("watch_time", time.as_secs());
@@ -279,7 +310,8 @@ impl Resource for ServiceResource {
                 .problem("it is masked on the node, so it cannot start")
                 .help("set `masked = False` if it should run"));
         }
-        if self.enabled == Some(true) && found.lacks_install() && !self.is_brought(effects) {
+        let enabled = self.choose_enabled(&found, effects);
+        if enabled == Some(true) && found.lacks_install() && !self.is_brought(effects) {
             return Err(self
                 .problem(&format!("{} has no [Install] section, so nothing starts it at boot", self.unit))
                 .help("add `[Install]` and `WantedBy=multi-user.target` to the unit, or remove `enabled`"));
@@ -288,7 +320,7 @@ impl Resource for ServiceResource {
         if self.enabled == Some(true) && found.socket.as_ref().is_some_and(|socket| !is_declared(socket)) {
             found.enabled = "enabled".to_owned();
         }
-        let steps = self.steps(&found);
+        let steps = self.steps(&found, enabled);
         let mut changes = Vec::new();
         if found.need_reload || self.unit_changes(effects) {
             changes.push(self.change(
@@ -300,12 +332,19 @@ impl Resource for ServiceResource {
         }
         if !steps.verbs.is_empty() {
             let words = steps.title();
-            changes.push(ResourceChange {
+            let mut change = ResourceChange {
                 // `--prune` stops and disables it, so another person must have done neither.
                 creates: steps.turns_on && !found.is_up() && !found.can_be_disabled(),
                 guards_access: is_access_unit(&self.unit),
                 ..self.change(&steps.verbs, OperationVerb::Change, &words, steps.diff)
-            });
+            };
+            self.note_boot_link(&mut change);
+
+            let is_revived = !change.creates && !found.is_up() && change.service.is_some();
+            if is_revived && !NodeMemory::read(facts).managed.contains(&self.id()) {
+                change.made_parts.push(ResourceId::new(REVIVAL_ENTRY, &self.unit));
+            }
+            changes.push(change);
         }
         Ok(changes)
     }
@@ -321,10 +360,13 @@ impl Resource for ServiceResource {
             return None;
         }
         let found = UnitState::read(facts, &self.unit).unwrap_or_default();
-        if self.running == Some(false) || (!found.is_up() && self.running != Some(true)) {
+        // The change may be the repair of a service that has failed.
+        let must_run = self.running == Some(true) || found.active == "failed" && !found.is_oneshot;
+        if self.running == Some(false) || !found.is_up() && !must_run {
             return None;
         }
-        let try_only = self.running != Some(true);
+        let what = if found.active == "failed" { TriggerAction::Restart } else { what };
+        let try_only = !must_run;
         let (verb, word) = match (what, try_only) {
             (TriggerAction::Reload, false) => (Reload, "reload"),
             (TriggerAction::Reload, true) => (TryReload, "reload"),
@@ -456,14 +498,14 @@ impl ServiceSteps {
 }
 
 impl ServiceResource {
-    fn steps(&self, found: &UnitState) -> ServiceSteps {
+    fn steps(&self, found: &UnitState, enabled: Option<bool>) -> ServiceSteps {
         let mut steps = ServiceSteps::default();
         let yes_no = |yes: bool| if yes { "yes" } else { "no" };
         let unmasks = self.masked == Some(false) && found.is_masked();
         if unmasks {
             steps.add(ServiceStep::Unmask, "unmask", "masked", "yes", "no");
         }
-        match self.enabled {
+        match enabled {
             Some(true) if !found.is_enabled() => {
                 steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes")
             }
@@ -479,7 +521,7 @@ impl ServiceResource {
             Some(true) if found.restarts.is_some() && !["failed", "inactive"].contains(&found.active.as_str()) => {
                 steps.add(ServiceStep::Restart, "restart", "running", "ends again and again", "yes");
             }
-            Some(true) if !found.is_up() && !found.has_done_its_work(self.enabled == Some(true)) => {
+            Some(true) if !found.is_up() && !found.has_done_its_work(enabled == Some(true)) => {
                 steps.add(self.start_verb(), "start", "running", running, "yes")
             }
             Some(false) if found.is_up() || found.active == "activating" => {
@@ -513,17 +555,53 @@ impl ServiceResource {
                 .help("declare the package or the unit that provides it before the service"));
         }
         let must_end = |state: Option<bool>| state == Some(false) && self.may_be_installed(effects);
-        let steps = self.steps(&UnitState::after_install(must_end(self.running), must_end(self.enabled)));
+        let expected = UnitState::after_install(must_end(self.running), must_end(self.enabled));
+        let steps = self.steps(&expected, self.choose_enabled(&expected, effects));
         let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
         let judged = (self.masked != Some(true)).then(|| ChangeNote::Precondition(format!("known only after {after}")));
         let words = steps.title();
-        Ok(vec![ResourceChange {
+
+        // A package starts its services by itself, but not the instances that the user has named.
+        let file = unit::find_unit_path(&find_template(&self.unit).unwrap_or_else(|| self.unit.clone()));
+        let is_own = effects.declared_paths.contains(&file) || self.unit.contains('@') && !self.is_of_stock_module();
+        let mut change = ResourceChange {
             guards_access: is_access_unit(&self.unit),
             judged_then: judged,
-            // A package starts its services by itself.
-            creates: steps.turns_on && effects.declared_paths.contains(&unit::find_unit_path(&self.unit)),
+            creates: steps.turns_on && is_own,
             ..self.change(&steps.verbs, OperationVerb::Create, &words, steps.diff)
-        }])
+        };
+        if is_own {
+            self.note_boot_link(&mut change);
+        }
+        Ok(vec![change])
+    }
+
+    fn is_of_stock_module(&self) -> bool {
+        self.common.place.is_some_and(is_stock_place)
+    }
+
+    fn note_boot_link(&self, change: &mut ResourceChange) {
+        let entry = ResourceId::new(BOOT_ENTRY, &self.unit);
+        if change.action.has_service_step(&[ServiceStep::Enable]) {
+            change.made_parts.push(entry);
+        } else if change.action.has_service_step(&[ServiceStep::Disable]) {
+            change.removed_parts.push(entry);
+        }
+    }
+
+    fn choose_enabled(&self, found: &UnitState, effects: &PlannedEffects) -> Option<bool> {
+        self.enabled.filter(|_| !self.is_bare || self.has_install(found, effects))
+    }
+
+    /// True unless the unit, as this plan leaves it, is known to have no [Install] section.
+    fn has_install(&self, found: &UnitState, effects: &PlannedEffects) -> bool {
+        let path = unit::find_unit_path(&find_template(&self.unit).unwrap_or_else(|| self.unit.clone()));
+        let mut texts = effects.settled.iter().flat_map(|resource| resource.texts());
+
+        match texts.find(|(written, _)| *written == path) {
+            Some((_, text)) => text.contains("[Install]"),
+            None => !["static", "generated", "indirect"].contains(&found.enabled.as_str()),
+        }
     }
 
     fn may_be_installed(&self, effects: &PlannedEffects) -> bool {
@@ -535,7 +613,7 @@ impl ServiceResource {
         let script = format!("/etc/init.d/{}", self.unit.trim_end_matches(".service"));
         effects.has(&Effect::Unit(self.unit.clone()))
             || effects.has(&Effect::Path(script))
-            || self.template().is_some_and(|template| effects.has(&Effect::Unit(template)))
+            || find_template(&self.unit).is_some_and(|template| effects.has(&Effect::Unit(template)))
     }
 
     /// True if this plan writes a file of the unit, which systemd must read again.
@@ -578,19 +656,13 @@ impl ServiceResource {
     /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.
     fn proven_resources(&self) -> Vec<ResourceId> {
         let mut ids: Vec<ResourceId> = self.triggers.iter().map(|trigger| trigger.on.clone()).collect();
-        for unit in std::iter::once(self.unit.clone()).chain(self.template()) {
+        for unit in std::iter::once(self.unit.clone()).chain(find_template(&self.unit)) {
             let id = ResourceId::new(unit::KIND.name, &unit);
             if !ids.contains(&id) {
                 ids.push(id);
             }
         }
         ids
-    }
-
-    /// The template of the unit: `worker@.service` for `worker@1.service`.
-    fn template(&self) -> Option<String> {
-        let (name, rest) = self.unit.split_once('@')?;
-        Some(format!("{name}@.{}", rest.rsplit_once('.').map_or("service", |(_, suffix)| suffix)))
     }
 
     /// The paths of the unit file and the drop-ins that administrators write.
@@ -634,6 +706,7 @@ fn find_watched_file(id: &ResourceId) -> Option<String> {
 pub struct UnitState {
     /// True if it ends when its work is done, and no process stays.
     is_oneshot: bool,
+    has_oneshot_type: bool,
     pub load: String,
     pub active: String,
     sub: String,
@@ -668,6 +741,7 @@ impl UnitState {
         let text = |name: &str| fields.text(name).unwrap_or_default();
         Ok(UnitState {
             is_oneshot: text("type") == "oneshot" && text("remains") != "yes",
+            has_oneshot_type: text("type") == "oneshot",
             load: text("load"),
             active: text("active"),
             sub: text("sub"),
@@ -736,6 +810,15 @@ impl UnitState {
             "static" | "alias" | "generated" | "indirect" => self.pulled_by.as_deref() != Some(""),
             _ => false,
         }
+    }
+
+    pub fn has_boot_link(&self) -> bool {
+        self.enabled == "enabled"
+    }
+
+    /// True if a restart would repeat a job.
+    pub fn runs_once(&self) -> bool {
+        self.has_oneshot_type
     }
 
     /// True if `systemctl enable` has no effect and no other unit starts this one.

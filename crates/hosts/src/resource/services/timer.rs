@@ -62,9 +62,10 @@ struct TimerResource {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum ScheduleKind {
     Calendar,
+    /// With or without a calendar.
     Boot,
-    /// `every`, or a calendar and a run after the boot.
-    BootAndLater,
+    /// With `every`. Such a timer always has a next time.
+    Interval,
 }
 
 fn find_footprint(name: &str) -> Footprint {
@@ -106,10 +107,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         vec![make("unit", &timer, absent())?, make("unit", &service, absent())?]
     };
 
-    let schedule = match ["every", "on_boot", "on_calendar"].map(|key| from.value(key).is_some()) {
-        [false, false, _] => ScheduleKind::Calendar,
-        [false, true, false] => ScheduleKind::Boot,
-        _ => ScheduleKind::BootAndLater,
+    let schedule = match ["every", "on_boot"].map(|key| from.value(key).is_some()) {
+        [true, _] => ScheduleKind::Interval,
+        [false, true] => ScheduleKind::Boot,
+        [false, false] => ScheduleKind::Calendar,
     };
     let secret_command = if present && from.secrets.has("command") { from.line("command")? } else { None };
     let variable =
@@ -196,7 +197,9 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
             .problem("it has no schedule")
             .expected("expected one of `on_calendar = \"daily\"`, `every = \"1h\"` and `on_boot = \"5min\"`"));
     }
-    if from.boolean("persistent")?.unwrap_or(false) {
+    // A persistent timer skips its run after the boot, and `every` would then have nothing to count from. That run catches up anyway.
+    let runs_after_boot = from.value("every").or(from.value("on_boot")).is_some();
+    if from.boolean("persistent")?.unwrap_or(false) && !runs_after_boot {
         times.push_str("Persistent=true\n");
     }
     if let Some(delay) = from.line("random_delay")? {
@@ -208,6 +211,25 @@ fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String
 
 fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
     change.diff.text.as_ref().is_some_and(|text| text.before.contains(REPEATED_FIRST_RUN))
+}
+
+fn build_revival(timer: &str) -> ResourceChange {
+    ResourceChange {
+        title: format!("schedule the next run of {timer}"),
+        diff: ResourceDiff::default().attribute(
+            "next run",
+            Some("never".to_owned()),
+            Some("after its interval".to_owned()),
+        ),
+        action: OperationAction::call("restart_timer_without_run", [timer]),
+        undo: Undo::needless(),
+        ..ResourceChange::default()
+    }
+}
+
+fn changes_times(change: &ResourceChange) -> bool {
+    let list_times = |text: &str| Vec::from_iter(text.lines().filter(|line| line.starts_with("On")).map(str::to_owned));
+    change.diff.text.as_ref().is_some_and(|text| list_times(&text.before) != list_times(&text.after))
 }
 
 impl TimerResource {
@@ -225,7 +247,10 @@ impl TimerResource {
         let has_repeated_run = usual.iter().any(replaces_repeated_first_run);
         let has_new_calendar =
             self.schedule == ScheduleKind::Calendar && usual.iter().any(|change| change.diff.text.is_some());
-        let Some(file) = self.timer_file.as_ref().filter(|_| has_repeated_run || has_new_calendar) else {
+        let has_new_times =
+            self.schedule != ScheduleKind::Calendar && !has_repeated_run && usual.iter().any(changes_times);
+        let Some(file) = self.timer_file.as_ref().filter(|_| has_repeated_run || has_new_calendar || has_new_times)
+        else {
             return Ok(usual);
         };
 
@@ -238,10 +263,12 @@ impl TimerResource {
             change.traits.goes_first = has_repeated_run;
             if has_new_calendar {
                 change.action.surround("", &(shell::join(["reschedule_timer", &timer]) + "\n"));
+            } else if has_new_times {
+                change.action.surround("", &(shell::join(["restart_timer_without_run", &timer]) + "\n"));
             }
         }
 
-        if !has_new_calendar {
+        if !has_new_calendar && !has_new_times {
             changes.push(unit::build_reload(&timer));
         }
         Ok(changes)
@@ -295,17 +322,25 @@ impl Resource for TimerResource {
                 changes = self.change_active_timer(changes, &facts, &effects)?;
             }
 
-            // A reload gives a waiting timer its new times, but not one that has no run left. A restart makes systemd forget the
-            // last run, so a job that is due after the boot would run again. For a new calendar, the restart shows that systemd accepts it.
-            let is_state = part.id() == ResourceId::new("service", &timer_name);
-            let has_new_files = all.iter().any(|change| change.verb != OperationVerb::Run);
-            let needs_restart = match self.schedule {
-                ScheduleKind::Calendar => has_new_unit,
-                ScheduleKind::Boot => false,
-                ScheduleKind::BootAndLater => found.has_elapsed(),
-            };
-            if is_state && changes.is_empty() && has_new_files && needs_restart {
-                all.extend(part.fire(TriggerAction::Restart, &facts, &changes));
+            if part.id() == ResourceId::new("service", &timer_name) {
+                let starts = |change: &&mut ResourceChange| change.action.has_service_step(ServiceStep::STARTS);
+                for start in changes.iter_mut().filter(starts) {
+                    // systemd would catch up on the times that have passed while the timer was off.
+                    start.preparation =
+                        shell::join(["rm", "-f", &format!("/var/lib/systemd/timers/stamp-{timer_name}")]) + "\n";
+                }
+
+                match self.schedule {
+                    _ if !changes.is_empty() => {}
+                    // The restart shows that systemd accepts the new calendar.
+                    ScheduleKind::Calendar if has_new_unit => {
+                        all.extend(part.fire(TriggerAction::Restart, &facts, &[]))
+                    }
+                    ScheduleKind::Interval if found.has_elapsed() && !all.iter().any(changes_times) => {
+                        all.push(build_revival(&timer_name));
+                    }
+                    _ => {}
+                }
             }
 
             if !changes.is_empty() {

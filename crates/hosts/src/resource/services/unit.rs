@@ -38,7 +38,7 @@ const ATTRIBUTES: &[Attribute] = &[
     Attribute::FILE_MODE,
 ];
 
-const FOLDER: &str = "/etc/systemd/system";
+pub const FOLDER: &str = "/etc/systemd/system";
 const QUADLET_FOLDER: &str = "/etc/containers/systemd";
 
 /// The suffixes of quadlets, each with what its service has after the name.
@@ -57,6 +57,15 @@ pub fn find_unit_path(name: &str) -> String {
     let unit = name.split_once(".d/").map_or(name, |(unit, _)| unit);
     let folder = if find_quadlet_service(unit).is_some() { QUADLET_FOLDER } else { FOLDER };
     format!("{folder}/{name}")
+}
+
+/// The unit or template whose file or drop-in has this path.
+pub fn find_unit_of_path(path: &str) -> Option<String> {
+    let name = [FOLDER, QUADLET_FOLDER].iter().find_map(|folder| path.strip_prefix(folder)?.strip_prefix('/'))?;
+    let unit = name.split_once(".d/").map_or(name, |(unit, _)| unit);
+
+    let is_unit = !unit.contains('/') && service::add_suffix(unit) == unit;
+    find_quadlet_service(unit).or_else(|| is_unit.then(|| unit.to_owned()))
 }
 
 /// The service that Podman generates from the quadlet of this name.
@@ -198,12 +207,19 @@ impl Resource for UnitResource {
             }
             if is_drop_in {
                 // The unit itself stays.
+                let folder =
+                    self.folder.as_ref().filter(|folder| !self.present && !effects.declared_paths.contains(*folder));
+                if let Some(folder) = folder {
+                    action.surround("", &format!("rmdir -- {} 2>/dev/null || :\n", shell::quote(folder)));
+                    change.undo.states.push(NodeState::Entry(folder.clone()));
+                }
             } else if !self.present && service::is_template(&self.unit) {
                 let (unit, instances) = (shell::quote(&self.unit), shell::quote(&self.unit.replacen("@.", "@*.", 1)));
                 let stop = format!(
                     "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
                 );
                 action.surround(&stop, "");
+                change.removed_template = Some(self.unit.clone());
             } else if !self.present {
                 let unit = shell::quote(&self.unit);
                 if found.is_up() {

@@ -4,13 +4,14 @@
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::health::{Announcement, CheckOrigin, HealthChecks, RunningServices, UnprovenRuns};
 use crate::plan::node_memory::{ListState, NodeMakeup, NodeMemory};
-use crate::plan::review::evidence::PlanEvidence;
+use crate::plan::review::{evidence::PlanEvidence, list_obstacle_scripts};
 use crate::plan::{NodePlan, Operation, is_access_unit, to_user_id};
 use crate::run::HostRunner;
 use crate::run::history::find_newer_work::find_newer_work;
 use crate::run::history::machine_names::read_neighbours;
 use crate::run::history::undone_changes::find_repeated_change;
 use crate::run::node::journal::journal_records::estimate_room;
+use crate::run::read::ask_obstacles::ask_obstacles;
 use crate::run::read::further_packages::{add_ending_units, add_further_packages};
 use crate::run::read::marked_drafts::compare_with_drafts;
 use crate::run::read::new_user_rights::{find_accidental_groups, find_inherited_files};
@@ -49,6 +50,8 @@ pub(super) async fn collect_evidence(
             evidence.neighbours = read_neighbours(planned_node).await?;
             evidence.drafts = compare_with_drafts(runner, planned_node, plan);
         }
+        let scripts = list_obstacle_scripts(&planned_node.desired, &planned_node.facts, plan);
+        evidence.obstacles = ask_obstacles(&mut planned_node.session, scripts).await?;
         evidence.accidental_groups = find_accidental_groups(&mut planned_node.session, plan).await?;
         evidence.inherited_files = find_inherited_files(&mut planned_node.session, &planned_node.desired, plan).await?;
         plan.takeovers = read_takeovers(planned_node, plan, context.vault.mask()).await?;

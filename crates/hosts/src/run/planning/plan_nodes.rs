@@ -5,11 +5,13 @@ use super::node_summary::AwaitedModules;
 use super::planned_run::{PlannedRun, fail_planned_node};
 use super::read_node::{add_deferred_layers, give_up, read_node};
 use super::waiting_node::WaitingNode;
+use crate::plan::implied_triggers::ImpliedTriggers;
 use crate::plan::review::{Decision, evidence::PlanEvidence};
 use crate::plan::{NodePlan, node_memory::NodeHold, secret_content};
 use crate::run::node::perform::pending_triggers;
 use crate::run::node_outcome::NodeOutcome;
 use crate::run::observer::HostRunEvent;
+use crate::run::read::find_implied_triggers::find_implied_triggers;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::prepare::PreparedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
@@ -95,7 +97,14 @@ async fn plan_node(runner: &HostRunner, pass: PlanningPass) -> Result<(PlannedNo
         PlanningPass::DeferredLayers(planned_node) => add_deferred_layers(runner, *planned_node).await?,
     };
 
+    planned_node.desired.implied_triggers = ImpliedTriggers::default();
     let mut plan = plan_from_facts(runner, &mut planned_node);
+    if !runner.options.only_reads_facts {
+        planned_node.desired.implied_triggers = find_implied_triggers(&mut planned_node, &plan).await?;
+    }
+    if !planned_node.desired.implied_triggers.triggers.is_empty() {
+        plan = plan_from_facts(runner, &mut planned_node);
+    }
     let unwritten_facts = record_facts(runner, &planned_node);
 
     let evidence = PlanEvidence { unwritten_facts, ..collect_evidence(runner, &mut planned_node, &mut plan).await? };

@@ -1,11 +1,12 @@
 //! Finds the leftovers of a node. It needs another request to the node only if there are any.
 
+use super::find_implied_triggers::read_service_files;
 use super::planned_node::PlannedNode;
 use super::unplanned_node::UnplannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
     DeclaredResources, DesiredState, FactRequest, Facts, LastingChanges, Leftovers, LoginSudo, ModuleFilter,
-    PackageSurvey, Resource,
+    PackageSurvey, Resource, ServiceFiles,
     node_memory::{NodeMemory, request_managed_list},
     removal,
 };
@@ -77,10 +78,11 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.lacks_prune_flag = has_setting && !options.prune;
     leftovers.revoke_unlisted_keys(&modules, facts);
 
-    let former_admins = leftovers.list_former_admins(&memory, &desired.ssh_user);
-    let admin_requests = former_admins.iter().flat_map(|(_, removal)| removal.requests()).collect();
+    let memberships = leftovers.list_dropped_memberships(&memory, &resources, &desired.ssh_user);
+    let membership_requests = memberships.iter().flat_map(|dropped| dropped.removal.requests()).collect();
+    let boot_links = leftovers.list_dropped_boot_links(list, &resources);
 
-    let has_removals = !leftovers.removals().is_empty() || !former_admins.is_empty();
+    let has_removals = !leftovers.removals().is_empty() || !memberships.is_empty();
     let other_names = memory.other_names.keys().filter(|_| has_removals);
     let other_lists: Vec<FactRequest> = other_names.map(|name| request_managed_list(name)).collect();
     let changes =
@@ -88,7 +90,8 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     read_missing_facts(
         session,
         facts,
-        [leftovers.requests(), changes.requests(), admin_requests, other_lists.clone()].concat(),
+        [leftovers.requests(), changes.requests(), membership_requests, boot_links.requests(), other_lists.clone()]
+            .concat(),
     )
     .await?;
 
@@ -99,29 +102,70 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.keep_shared(&other_memory.managed);
     leftovers.settle_links(&memory, facts);
 
-    if let Some(survey) = PackageSurvey::new(&mut leftovers, &resources, facts) {
-        survey_packages(session, survey).await?;
+    let edits = changes.list_edits();
+    let files = match leftovers.build_ownership_script(&edits, facts) {
+        Some(script) => read_service_files(session, &script).await?,
+        None => ServiceFiles::default(),
+    };
+    leftovers.find_triggers(&edits, &files, &memory, facts);
+
+    let mut search = LeftoverSearch {
+        session,
+        facts,
+        memory: &memory,
+        resources: &resources,
+        changes: &changes,
+        ssh_user: &desired.ssh_user,
+    };
+    let undecided = leftovers.clone();
+    search.decide(&mut leftovers).await?;
+    if let Some(second_attempt) = leftovers.prepare_second_attempt(undecided, &memory, search.facts) {
+        leftovers = second_attempt;
+        search.decide(&mut leftovers).await?;
     }
-    read_missing_facts(session, facts, leftovers.requests()).await?;
-
-    let mentions = leftovers.keep_service_settings(&memory, facts);
-    read_missing_facts(session, facts, mentions).await?;
-    leftovers.keep_mentioned(facts);
-
-    leftovers.keep_data_of_others(facts);
-    leftovers.keep_grants_of_owners(facts);
-    leftovers.revoke_listed_keys(&memory, facts);
-
-    let sudo_files = leftovers.list_sudo_files(&memory, facts);
-    let needed_files = find_needed_sudo_files(session, &desired.ssh_user, &sudo_files, &resources).await?;
-    leftovers.revoke_sudo_rules(&sudo_files, &needed_files, &memory);
-    leftovers.revoke_admin_groups(former_admins, &other_memory.managed, &memory, facts);
-
-    leftovers.add_lasting_changes(&changes, facts);
+    leftovers.revoke_memberships(&memberships, &other_memory.managed, &memory, facts);
+    leftovers.add_boot_links(&boot_links, list, facts);
 
     desired.set_leftovers(leftovers, &memory, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;
     Ok(())
+}
+
+struct LeftoverSearch<'a> {
+    session: &'a mut NodeSession,
+    facts: &'a mut Facts,
+    memory: &'a NodeMemory,
+    /// All that the data has for the node.
+    resources: &'a [Arc<dyn Resource>],
+    changes: &'a LastingChanges,
+    ssh_user: &'a str,
+}
+
+impl LeftoverSearch<'_> {
+    /// Decides what goes and what stays.
+    async fn decide(&mut self, leftovers: &mut Leftovers) -> Result<(), UnplannedNode> {
+        let LeftoverSearch { session, facts, memory, resources, changes, ssh_user } = self;
+
+        if let Some(survey) = PackageSurvey::new(leftovers, resources, facts) {
+            survey_packages(session, survey).await?;
+        }
+        read_missing_facts(session, facts, leftovers.requests()).await?;
+
+        let mentions = leftovers.keep_service_settings(facts);
+        read_missing_facts(session, facts, mentions).await?;
+        leftovers.keep_mentioned(facts);
+
+        leftovers.keep_data_of_others(facts);
+        leftovers.keep_grants_of_owners(facts);
+        leftovers.revoke_listed_keys(memory, facts);
+
+        let sudo_files = leftovers.list_sudo_files(memory, facts);
+        let needed_files = find_needed_sudo_files(session, ssh_user, &sudo_files, resources).await?;
+        leftovers.revoke_sudo_rules(&sudo_files, &needed_files, memory);
+
+        leftovers.add_lasting_changes(changes, facts);
+        Ok(())
+    }
 }
 
 /// Returns the `leaving` files that `user` needs to become root. If the rules cannot be read, that may be any of them.

@@ -1,9 +1,10 @@
 //! Asks the package tool of a node which other packages the installations of a plan bring, and which services its removals stop.
 
 use crate::node::{NodeFailure, NodeSession};
-use crate::plan::{ActionCode, Effect, NodePlan, Operation, PackageContents, Reach};
+use crate::plan::{ActionCode, Effect, NodePlan, NodeState, Operation, PackageContents, Reach};
 use std::collections::BTreeSet;
 use std::time::Duration;
+use suil_base::core::shell;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -56,9 +57,18 @@ fn may_add_source(operation: &Operation) -> bool {
     })
 }
 
-/// Sets `ending_units` of the operations.
+/// Sets `ending_units` of the operations. The instances of a template end with it, so the node also saves their states.
 pub(crate) async fn add_ending_units(session: &mut NodeSession, plan: &mut NodePlan) -> Result<(), NodeFailure> {
     for operation in &mut plan.operations {
+        if let Some(template) = &operation.change.removed_template {
+            let script = shell::join(["list_instances", template]) + "\n";
+            let output = session.list_names("listing the instances of a template", &script, LIMIT).await?;
+
+            operation.ending_units =
+                BTreeSet::from_iter(output.stdout.lines().map(str::to_owned)).into_iter().collect();
+            operation.change.undo.states.extend(operation.ending_units.iter().cloned().map(NodeState::Unit));
+        }
+
         let ActionCode::Packages(transaction) = &operation.change.action.code else { continue };
         let Some(script) = transaction.to_units_script() else { continue };
 

@@ -1,7 +1,9 @@
 //! Prepares a node and reads its facts. Nothing here changes a node.
 
+pub(crate) mod ask_obstacles;
 pub(crate) mod fact_requests;
 pub(crate) mod fetch_secrets;
+pub(crate) mod find_implied_triggers;
 pub(crate) mod find_leftovers;
 pub(crate) mod fresh_facts;
 pub(crate) mod further_packages;

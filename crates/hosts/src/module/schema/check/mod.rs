@@ -11,9 +11,8 @@ pub use default::check_default;
 pub use secret_value::is_plain_mapping;
 
 use super::{Schema, SchemaField, SchemaFields, SchemaType};
-use crate::module::module_config::{
-    ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer, is_stock_place,
-};
+use crate::module::is_stock_place;
+use crate::module::module_config::{ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer};
 use crate::module::resource_advice::{advise_on_attribute, advise_on_shape};
 use indexmap::IndexMap;
 use secret_value::{mark_intended_secret, mark_named_secrets};

@@ -1,58 +1,65 @@
-//! Finds changes of the user to the configuration of a service that nothing makes the service read.
+//! Refuses changes that would not be in force, or would start a service that the user may not expect.
 
+use super::takeovers::ask_for_consent;
+use crate::plan::implied_triggers::UnsettledRestart;
+use crate::plan::node_memory::{NodeMemory, digest_attributes, name_subject};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{Reach, RemovalTurn, ResourceId};
+use crate::resource::{ResourceId, ServiceStep, services::service};
 use crate::rules::Rule;
-use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::Problem;
+use std::collections::BTreeMap;
+use suil_base::core::{PlainValue, Problem};
 
-/// They notice new files by themselves.
-const WATCHING_SERVICES: [&str; 2] = ["cron", "crond"];
-
-pub(super) fn check_reloads(input: &ReviewInput<'_>) -> Vec<Concern> {
-    let ReviewInput { plan, desired, .. } = input;
-
-    let mut unread = BTreeMap::new();
-    for operation in plan.operations.iter().filter(|one| !one.is_of_stock_module() && !one.change.replaces.is_empty()) {
-        let Some((id, place)) = operation.resources.first().zip(operation.place) else { continue };
-        if let Some((service, path)) = guess_reader(id) {
-            unread.entry(service).or_insert((path, place));
-        }
+pub(super) fn check_restarts(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let mut by_service: BTreeMap<&ResourceId, Vec<&UnsettledRestart>> = BTreeMap::new();
+    for restart in &input.desired.implied_triggers.unsettled {
+        by_service.entry(&restart.service).or_default().push(restart);
     }
-    if unread.is_empty() {
-        return Vec::new();
-    }
-
-    // A user who has named one file of the service knows which of the others matter.
-    let of_user = desired.resources().filter(|resource| !resource.place().is_some_and(crate::module::is_stock_place));
-    let reactions = plan.operations.iter().flat_map(|operation| operation.triggered_by.clone());
-    let causes = of_user.flat_map(|resource| resource.triggers()).map(|trigger| trigger.on).chain(reactions);
-    let handled: BTreeSet<String> = causes.filter_map(|id| Some(guess_reader(&id)?.0)).collect();
-
-    // The job of a timer reads its files at each start.
-    let lasting =
-        desired.resources().map(|resource| resource.id()).filter(|id| !id.has_removal_turn(RemovalTurn::Timers));
-    let units: BTreeSet<String> = lasting.flat_map(|id| id.footprint().units).collect();
 
     let mut concerns = Vec::new();
-    for (service, (path, place)) in unread {
-        let is_known = service == "ssh" || units.iter().any(|unit| unit.trim_end_matches(".service") == service);
-        if is_known && !handled.contains(&service) {
-            let problem = Problem::new(format!("{path} changes, but nothing makes `{service}` read it"))
-                .at(place)
-                .help("name this resource in `reload_on` or `restart_on` of the service");
-            concerns.push(Concern::new(Rule::MissingReload, input.name_node(problem)));
-        }
+    for (service, restarts) in by_service {
+        let Some(first) = restarts.first() else { continue };
+        let (path, name) = (&first.path, service.name());
+        let what = match first.runs_once {
+            true => format!("{path} changes, but `{name}` would have to run again for that to take effect"),
+            false => format!("{path} changes, but only a restart of `{name}` would make it take effect"),
+        };
+
+        let mut references = Vec::from_iter(restarts.iter().map(|restart| format_reference(&restart.cause)));
+        references.dedup();
+        let help = format!(
+            "give `{service}` the line `restart_on: [{}]`, or `restart_on: []` if you restart it yourself",
+            references.join(", ")
+        );
+        let problem = Problem { place: first.place, ..Problem::new(what).help(help) };
+        concerns.push(Concern::new(Rule::UnsettledRestart, input.name_node(problem)));
     }
     concerns
 }
 
-/// Returns the service of a file such as /etc/NAME.conf or /etc/NAME/…, and the path.
-fn guess_reader(id: &ResourceId) -> Option<(String, String)> {
-    let footprint = id.footprint();
-    let path = footprint.paths.into_iter().next().filter(|_| footprint.reach == Reach::Paths)?;
-    let service = path.strip_prefix("/etc/")?.trim_start_matches("default/").split(['/', '.']).next()?.to_owned();
+fn format_reference(cause: &ResourceId) -> String {
+    cause.find_edited_file().map_or(cause.to_string(), |path| format!("file {path}"))
+}
 
-    let is_read = !WATCHING_SERVICES.contains(&service.as_str()) && (service != "ssh" || path.contains("/sshd_config"));
-    is_read.then_some((service, path))
+/// Releases before 0.3.0 left a service alone if the data gave only its name.
+pub(super) fn check_bare_services(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let turns_on = [ServiceStep::STARTS, &[ServiceStep::Enable]].concat();
+    let memory = NodeMemory::read(input.facts);
+    let bare_digest = digest_attributes(&PlainValue::map());
+
+    let services = input.desired.resources().filter(|resource| resource.kind() == service::KIND.name);
+
+    let mut concerns = Vec::new();
+    for service in services.filter(|service| service.wanted().get("bare").is_some()) {
+        let note = memory.find_note(&name_subject(&**service));
+        let mut own = input.plan.operations.iter().filter(|operation| operation.resources.contains(&service.id()));
+        let was_bare = note.is_some_and(|note| note.declared.as_ref() == Some(&bare_digest));
+
+        if was_bare && own.any(|one| one.triggered_by.is_empty() && one.change.action.has_service_step(&turns_on)) {
+            let what = format!("`{}` has no attributes, which now starts and enables it", service.id());
+            let help = "write `running: yes` and `enabled: yes` if you want that, or delete the entry";
+            let problem = input.name_node(Problem { place: service.place(), ..Problem::new(what).help(help) });
+            concerns.push(ask_for_consent(Rule::StartedBareService, problem, service.name()));
+        }
+    }
+    concerns
 }

@@ -19,6 +19,7 @@ mod moved_nodes;
 mod needs_cycle;
 mod newer_work;
 mod node_holds;
+mod obstacles;
 mod readable_secrets;
 mod rotated_passwords;
 mod scripts;
@@ -31,6 +32,8 @@ mod unknown_packages;
 mod unreplaced_variables;
 mod unselected_modules;
 
+pub use obstacles::list_obstacle_scripts;
+
 use super::Concern;
 use super::evidence::{NodeEvidence, ReviewInput, RunReviewInput};
 
@@ -38,8 +41,9 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     module_messages::check_todos,
     unreplaced_variables::check_texts,
     scripts::check_line_ends,
-    scripts::check_hidden_failures,
+    scripts::check_bash_tests,
     scripts::check_written_files,
+    obstacles::check_obstacles,
     unknown_packages::check_names,
     unknown_facts::check_collectors,
     needs_cycle::check_cycle,
@@ -48,7 +52,8 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     missing_records::check_list_tool,
     left_behind::check_commands,
     left_behind::check_settings,
-    missing_reloads::check_reloads,
+    missing_reloads::check_restarts,
+    missing_reloads::check_bare_services,
     readable_secrets::check_secrets,
     garbled_secrets::check_environment_files,
     garbled_secrets::check_cron_jobs,

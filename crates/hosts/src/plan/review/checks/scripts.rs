@@ -2,12 +2,9 @@
 
 use crate::plan::Operation;
 use crate::plan::review::{Concern, evidence::ReviewInput};
+use crate::resource::commands::script_failures::{find_interpreter, has_bash_test};
 use crate::rules::Rule;
 use suil_base::core::Problem;
-
-/// A line that begins with one of these words asks a question before its `&&`, and may well fail.
-const TESTS: [&str; 14] =
-    ["[", "[[", "!", "test", "grep", "id", "getent", "command", "type", "which", "if", "elif", "while", "until"];
 
 /// Linux takes the carriage return for part of a word.
 pub(super) fn check_line_ends(input: &ReviewInput<'_>) -> Vec<Concern> {
@@ -19,27 +16,23 @@ pub(super) fn check_line_ends(input: &ReviewInput<'_>) -> Vec<Concern> {
     input.plan.operations.iter().filter(|operation| has_windows_script(operation)).map(to_concern).collect()
 }
 
-/// sh continues after some failures, and the command's guard then takes the script for finished.
-pub(super) fn check_hidden_failures(input: &ReviewInput<'_>) -> Vec<Concern> {
-    let is_sh_bash = matches!(input.desired.family.as_deref(), Some("redhat" | "suse" | "arch"));
+/// Debian's sh takes a test with `[[` for a false one, and goes on.
+pub(super) fn check_bash_tests(input: &ReviewInput<'_>) -> Vec<Concern> {
+    if input.desired.family.as_deref() != Some("debian") {
+        return Vec::new();
+    }
 
-    let check = |operation: &Operation| {
-        let code = operation.change.shown_code.as_deref().filter(|_| !operation.is_of_stock_module())?;
-        // A here-document may be meant for another shell, or for a file.
-        let code = code.split("<<").next()?;
-
-        let problem = match find_bash_syntax(code).filter(|_| !is_sh_bash) {
-            Some(syntax) => Problem::new(format!("`{}` has `{syntax}`, but sh runs it", operation.resource()))
-                .help("for bash, put the script between `bash -e <<'END'` and `END`"),
-            None => {
-                let line = find_unchecked_chain(code)?;
-                Problem::new(format!("`{}` continues if line {line} fails before its `&&`", operation.resource()))
-                    .help("write each command on its own line, or end that line with `|| exit`")
-            }
-        };
-        Some(Concern::new(Rule::HiddenScriptFailure, Problem { place: operation.place, ..problem }))
-    };
-    input.plan.operations.iter().filter_map(check).collect()
+    let mut concerns = Vec::new();
+    for operation in input.plan.operations.iter().filter(|one| !one.is_of_stock_module() || one.change.has_code_of_data)
+    {
+        let Some(code) = &operation.change.shown_code else { continue };
+        if code.contains("[[") && find_interpreter(code).is_none() && has_bash_test(code) {
+            let problem = Problem::new(format!("`{}` has `[[`, but sh runs it", operation.resource()))
+                .help("begin the script with the line `#!/bin/bash`");
+            concerns.push(Concern::new(Rule::BashTest, Problem { place: operation.place, ..problem }));
+        }
+    }
+    concerns
 }
 
 pub(super) fn check_written_files(input: &ReviewInput<'_>) -> Vec<Concern> {
@@ -62,25 +55,4 @@ fn has_windows_script(operation: &Operation) -> bool {
 
     let first_line = script.or(operation.change.shown_code.as_ref()).and_then(|script| script.split('\n').next());
     first_line.is_some_and(|line| line.ends_with('\r'))
-}
-
-fn find_bash_syntax(code: &str) -> Option<&str> {
-    if code.contains("bash -") {
-        return None;
-    }
-    code.split_whitespace().find(|word| ["#!/bin/bash", "[[", "pipefail"].contains(word))
-}
-
-/// Returns the number of a line such as `cd app && make`, unless it is the last line, whose status counts.
-fn find_unchecked_chain(code: &str) -> Option<usize> {
-    let is_unchecked = |line: &str| {
-        let Some((first_command, _)) = line.split_once(" && ") else { return false };
-        let is_test = first_command.split(' ').next().is_some_and(|word| TESTS.contains(&word));
-        let is_plain = !first_command.starts_with([' ', '#']) && !first_command.contains(['\'', '"', '(']);
-        is_plain && !is_test && !line.contains("||") && !line.ends_with(['\\', '&'])
-    };
-
-    let lines = Vec::from_iter(code.trim_end().lines());
-    let (_, earlier_lines) = lines.split_last()?;
-    Some(earlier_lines.iter().position(|line| is_unchecked(line))? + 1)
 }

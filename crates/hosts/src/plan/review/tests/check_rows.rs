@@ -12,6 +12,7 @@ use crate::plan::{
     FactAnswer, FactRequest, MissingPreview, NewerRun, RepeatedChange, Revocation, Takeover,
     node_memory::{NodeMemory, request_unproven_runs},
 };
+use crate::plan::{ServiceFiles, implied_triggers::TriggerSearch, node_memory::digest_attributes};
 use crate::resource::accounts::key_removal::request_keys;
 use crate::resource::{AttributeDiff, SwitchPreparation, build_resource};
 use crate::rules::Rule;
@@ -94,9 +95,13 @@ const ROWS: &[CheckRow] = &[
     (Rule::WindowsScript, "script with Windows line ends", |fires| {
         ReviewCase::new(&format!("file('/srv/a', content = '{}\\r\\n')", choose(fires, "#!/bin/sh", "[main]")))
     }),
-    (Rule::HiddenScriptFailure, "line 1 fails before its `&&`", |fires| {
-        let first = choose(fires, "cd /a", "test -e /a");
-        ReviewCase::new(&format!("command('a', run = '{first} && make\\ntouch b && touch c', creates = '/a/c')"))
+    (Rule::BashTest, "has `[[`, but sh runs it", |fires| {
+        let first_line = choose(fires, "", "#!/bin/bash");
+        ReviewCase::new(&format!("command('a', run = '{first_line}\\nif [[ -d /a ]]; then b; fi', creates = '/a/c')"))
+    }),
+    (Rule::Obstacle, "its owner `kim` does not exist", |fires| {
+        let answer = fires.then(|| ("print_missing_account passwd kim".to_owned(), vec!["no entry".to_owned()]));
+        ReviewCase::new("file('/srv/a', owner = 'kim')").edit(|case| case.plan_evidence.obstacles.extend(answer))
     }),
     (Rule::UnknownPackage, "have no package `ngnix`", |fires| {
         write_file().edit(|case| case.plan_evidence.unknown_packages.extend(fires.then(|| "ngnix".to_owned())))
@@ -149,10 +154,21 @@ const ROWS: &[CheckRow] = &[
         let reason = choose(fires, r#","final_reason":"it has the keys""#, "");
         prune_cause("", &format!(r#""action":"restart","target":"service db"{reason}"#))
     }),
-    (Rule::MissingReload, "nothing makes `shop` read it", |fires| {
-        let trigger = choose(fires, "", "restart_on = ['file /etc/shop.conf']");
+    (Rule::UnsettledRestart, "only a restart of `shop` would make it take effect", |fires| {
+        let trigger = choose(fires, "", "restart_on = []");
         ReviewCase::new(&format!("file('/etc/shop.conf', content = 'a'), service('shop', running = True, {trigger})"))
             .change("service", None, &[("load", "loaded"), ("active", "active")])
+            .edit(|case| {
+                let files = ServiceFiles::parse("Names=shop.service\nEnvironmentFiles=/etc/shop.conf\n\n");
+                let implied = TriggerSearch::new(&case.desired, &case.plan, &case.facts).finish(&files);
+                case.desired.implied_triggers = implied;
+            })
+    }),
+    (Rule::StartedBareService, "has no attributes, which now starts and enables it", |fires| {
+        let earlier = choose(fires, digest_attributes(&PlainValue::map()), "0123".to_owned());
+        ReviewCase::new("service('shop')")
+            .change("service", None, &[("load", "loaded")])
+            .remember(&format!("applied\tr1 - {earlier} service shop\tmade\n"))
     }),
     (Rule::ReadableSecret, "has a secret in /srv/a, which all users can read", |fires| {
         let mode = choose(fires, "", "\n    mode: '0644'");

@@ -85,7 +85,11 @@ pub fn check_parent(
         PathType::Missing if effects.any_package() => expect_from("a package"),
         PathType::Missing => {
             let what = format!("{} `{}`: `{folder}` does not exist", resource.kind(), resource.name());
-            Err(add_place(resource, Problem::new(what)).help(format!("declare `directory {folder}` before it")))
+            let owner = resource.declaration().attributes.get("owner").and_then(|owner| owner.as_str());
+            let owner = owner.filter(|owner| folder.starts_with(&format!("/home/{owner}/")));
+            let attributes = owner.map(|owner| format!(": {{owner: {owner}}}")).unwrap_or_default();
+            Err(add_place(resource, Problem::new(what))
+                .help(format!("declare `directory {folder}{attributes}` before it")))
         }
         other => {
             let what = format!("{} `{}`: `{folder}` is {}", resource.kind(), resource.name(), other.noun());

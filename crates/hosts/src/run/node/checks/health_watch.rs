@@ -27,6 +27,8 @@ pub(crate) struct HealthWatch {
     pub broken_at_start: BTreeSet<LossSubject>,
     /// The last reading; `None` until the operations have ended.
     pub now: Option<HealthReading>,
+    /// True if a restore has outdated that reading.
+    pub(super) is_restored: bool,
     pub intents: ServiceIntents,
     pub losses: Vec<HealthLoss>,
     /// The losses that may still go away by themselves, each with the time that it gets.
@@ -291,6 +293,7 @@ impl RunState<'_> {
 
             // A restore is judged by the same evidence as the change.
             health.is_thorough = true;
+            health.is_restored = true;
             health.crashes = CrashWatch::default();
             health.witnesses.iter_mut().for_each(WitnessWatch::restart);
         }

@@ -184,6 +184,15 @@ impl NodeRun<'_> {
         Ok(HealthChecks::filter_messages(&output.stdout, &self.output_filter))
     }
 
+    /// Runs this script of checks, and reads the services.
+    pub(super) async fn ask_checks(&mut self, checks: &str) -> Result<HealthReading, Problem> {
+        let Some(health) = &self.state.health else { return Ok(HealthReading::default()) };
+        let output = self.ask_health(&self.build_health_script(checks, &health.baseline)).await?;
+
+        let health = self.state.health.as_ref();
+        Ok(health.map(|health| HealthReading::parse(&output, &health.checks)).unwrap_or_default())
+    }
+
     pub(crate) async fn read_health(&mut self) -> Result<HealthReading, Problem> {
         let Some(health) = &self.state.health else { return Ok(HealthReading::default()) };
         let checks = health.checks.build_script(Some(&health.baseline.answers), health.pace);
@@ -191,11 +200,8 @@ impl NodeRun<'_> {
             return Ok(HealthReading::default());
         }
 
-        let script = self.build_health_script(&checks, &health.baseline);
-        let output = self.ask_health(&script).await?;
-
-        let Some(health) = &self.state.health else { return Ok(HealthReading::default()) };
-        let mut reading = HealthReading::parse(&output, &health.checks);
+        let mut reading = self.read_gently(&checks).await?;
+        let Some(health) = &self.state.health else { return Ok(reading) };
         reading.ports_in_data = reading.services.list_changed_ports(&health.baseline.services);
 
         // An undo has no data: it returns to the ports from before the run.

@@ -23,7 +23,8 @@ pub(crate) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> Mem
 
 fn build_first_update(node_run: &NodeRun<'_>) -> MemoryUpdate {
     let created = node_run.plan.operations.iter().flat_map(|operation| &operation.created).collect();
-    build_missing_entries(node_run.planned_node, node_run.runner.context.vault.mask(), &created)
+    let changed = node_run.plan.list_changed_resources();
+    build_missing_entries(node_run.planned_node, node_run.runner.context.vault.mask(), &created, &changed)
 }
 
 fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: MemoryUpdate) -> MemoryUpdate {
@@ -94,20 +95,21 @@ fn is_public(id: &ResourceId, mask: &Mask) -> bool {
 }
 
 fn add_resource(update: &mut MemoryUpdate, operation: &Operation, resource: &dyn Resource) {
-    let Some(id) = removal::find_managed_id(resource) else { return };
+    let (managed_id, scope_entry) = (removal::find_managed_id(resource), resource.scope_entry());
+    let Some(id) = managed_id.clone().or(scope_entry.clone()) else { return };
     let change = &operation.change;
     change.made_parts.iter().for_each(|part| update.add_made(part.clone(), None));
     change.removed_parts.iter().for_each(|part| update.remove(part.clone()));
     if !resource.is_wanted() {
         if change.verb != OperationVerb::Run {
-            update.remove(resource.scope_entry().unwrap_or(id));
+            update.remove(scope_entry.unwrap_or(id));
         }
         return;
     }
     if change.verb == OperationVerb::Create && shared_content::is_open_download(resource) {
         update.add_content(resource.name());
     }
-    for id in [id].into_iter().chain(resource.scope_entry()) {
+    for id in managed_id.into_iter().chain(scope_entry) {
         match operation.created.contains(&resource.id()) {
             true => update.add_made(id, removal::find_trace(resource).as_deref()),
             false => update.add_found(id),
@@ -116,8 +118,13 @@ fn add_resource(update: &mut MemoryUpdate, operation: &Operation, resource: &dyn
 }
 
 /// Entries for resources in the data that the list lacks, and the removal of entries that are no longer needed. A resource that
-/// is still to be `created` gets its entry from its own operation.
-fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &HashSet<&ResourceId>) -> MemoryUpdate {
+/// is still to be `created` gets its entry from its own operation, and one that is still to be `changed` its second entry.
+fn build_missing_entries(
+    planned_node: &PlannedNode,
+    mask: &Mask,
+    created: &HashSet<&ResourceId>,
+    changed: &HashSet<&ResourceId>,
+) -> MemoryUpdate {
     let memory = NodeMemory::read(&planned_node.facts);
     if !memory.has_readable_list() {
         return MemoryUpdate::default();
@@ -127,8 +134,10 @@ fn build_missing_entries(planned_node: &PlannedNode, mask: &Mask, created: &Hash
     let mut update = build_content_entries(planned_node, list, mask);
     let wanted =
         planned_node.desired.resources().filter(|resource| resource.is_wanted() && !created.contains(&resource.id()));
-    let ids =
-        wanted.flat_map(|resource| removal::find_managed_id(&**resource).into_iter().chain(resource.scope_entry()));
+    let ids = wanted.flat_map(|resource| {
+        let scope_entry = resource.scope_entry().filter(|_| !changed.contains(&resource.id()));
+        removal::find_managed_id(&**resource).into_iter().chain(scope_entry)
+    });
     ids.filter(|id| !list.contains(id) && is_public(id, mask)).for_each(|id| update.add_found(id));
     planned_node.desired.leftovers.list_settled(&planned_node.facts).into_iter().for_each(|id| update.remove(id));
     update
@@ -151,7 +160,7 @@ pub(crate) fn build_idle_update(
     memory: Option<&MemoryWriter>,
     has_failed: bool,
 ) -> Option<String> {
-    let mut update = build_missing_entries(planned_node, runner.context.vault.mask(), &HashSet::new());
+    let mut update = build_missing_entries(planned_node, runner.context.vault.mask(), &HashSet::new(), &HashSet::new());
     if let Some(memory) = memory {
         update.join(memory.build_opening());
         update.join(memory.build_closing(has_failed, []));

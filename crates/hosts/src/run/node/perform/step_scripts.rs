@@ -29,7 +29,7 @@ impl<'a> NodeRun<'a> {
                 step.action.to_mut().code = ActionCode::Script(run.clone());
             }
         }
-        if let Some(script) = change.numbered_script.as_ref().filter(|_| !operation.is_of_stock_module()) {
+        if let Some(script) = &change.checked_script {
             step.action.to_mut().code = ActionCode::Script(script.clone());
         }
         step.before.push_str(&triggers.to_script(&self.planned_node.node));

@@ -32,12 +32,6 @@ pub(crate) fn explain_failed_operation(
         problem = problem.note(format!("it ended with status {} and printed nothing", outcome.status));
     }
 
-    let first_line = operation.change.shown_code.as_ref().and_then(|code| code.lines().next());
-    if first_line.is_some_and(|line| line.starts_with("#!") && !line.contains("/sh")) {
-        problem =
-            problem.note("sh runs the script, and ignores `#!`. For bash, put it between `bash -e <<'END'` and `END`");
-    }
-
     problem = operation.change.action.explain_status(outcome.status).into_iter().fold(problem, Problem::note);
     if operation.change.attempts.retries > 0 {
         problem = problem.note(format!("suil tried it up to {} times", operation.change.attempts.retries + 1));

@@ -222,7 +222,7 @@ impl ScriptedMachine {
         let pid = started.map_or(0, |started| started + 1) * 1000 + restarts;
         let unit = "Id=mailer.service\nUnitFileState=static\nActiveState=active\nSubState=running";
         let exit = if exits_cleanly { "CleanExit=mailer.service\n" } else { "" };
-        format!("{unit}\nMainPID={pid}\nNRestarts={restarts}\n\n{exit}Uptime={age}\n")
+        format!("{unit}\nMainPID={pid}\nNRestarts={restarts}\n\n{exit}Age=mailer.service {age}\n")
     }
 
     fn read(&self) -> HealthReading {

@@ -1,0 +1,293 @@
+//! Makes a script of the user fail where `set -e` alone would go on: in a pipe, and before `&&`.
+//!
+//! Debian 12's sh has no `pipefail`, and that option would also take `grep` without a match for a failure. So each such command gets a
+//! check around it, on its own line. Conditions and functions stay as they are, and so does a script that cannot be parsed.
+
+use suil_base::core::shell;
+use tree_sitter::{Node, Parser, Tree};
+
+/// A command in a pipe runs in a process of its own, so it tells the script by a signal that does no harm once the script has ended.
+const FUNCTIONS: &str = concat!(
+    r#"suil_script=$(exec sh -c 'echo "$PPID"'); trap 'exit 1' URG; "#,
+    r#"suil_stop() { case $- in *e*) exit "$1" ;; esac; return "$1"; }; "#,
+    r#"suil_end_pipe() { set -- "$?"; case $1:$suil_asks:$- in 0:* | 141:* | 1:yes:*) ;; *:*:*e*) "#,
+    r#"echo "$suil_program failed in a pipe, with status $1" >&2; kill -URG "$suil_script" ;; esac; }; "#,
+);
+
+/// Their status 1 is an answer.
+const SEARCHES: &[&str] = &["cmp", "crontab", "diff", "egrep", "fgrep", "grep", "pgrep", "pidof", "rg", "zgrep"];
+const TESTS: &[&str] = &[
+    "[",
+    "command",
+    "dpkg-query",
+    "findmnt",
+    "getent",
+    "hash",
+    "id",
+    "mountpoint",
+    "nc",
+    "ping",
+    "test",
+    "type",
+    "which",
+];
+/// With one of these arguments, a program answers a question.
+const QUESTIONS: &[(&str, &[&str])] = &[
+    ("docker", &["inspect"]),
+    ("dpkg", &["-l", "-s", "--compare-versions"]),
+    ("git", &["diff", "rev-parse", "show-ref"]),
+    ("iptables", &["-C"]),
+    ("kill", &["-0"]),
+    ("podman", &["exists", "inspect"]),
+    ("rpm", &["-q"]),
+    ("systemctl", &["is-active", "is-enabled", "is-failed", "status"]),
+];
+/// The command before one of these is a condition.
+const JUMPS: &[&str] = &["break", "continue", "exit", "return"];
+const SHELLS: &[&str] = &["ash", "bash", "dash", "sh"];
+
+/// The program of a first line with `#!`, and its arguments. `None` for `/bin/sh`, which runs a script anyway.
+pub fn find_interpreter(code: &str) -> Option<Vec<&str>> {
+    let words = Vec::from_iter(code.strip_prefix("#!")?.lines().next()?.split_whitespace());
+    (!words.is_empty() && words != ["/bin/sh"]).then_some(words)
+}
+
+/// Returns shell code that runs the script under `set -e`. The lines of a script for sh keep their numbers.
+pub fn prepare_script(code: &str) -> String {
+    let Some(interpreter) = find_interpreter(code) else { return add_failure_checks(code) };
+
+    let is_shell = interpreter.iter().any(|word| SHELLS.contains(&to_file_name(word)));
+    let code = if is_shell { format!("set -e; {}", add_failure_checks(code)) } else { code.to_owned() };
+
+    // All users can read the arguments of a process, but not its pipes.
+    format!("printf '%s\\n' {} | {} /dev/fd/3 3<&0 </dev/null", shell::quote(&code), shell::join(interpreter))
+}
+
+/// True if the script has a test that only bash knows. sh would take it for a false one.
+pub fn has_bash_test(code: &str) -> bool {
+    let is_bash_test = |node: &Node<'_>| node.kind() == "[[";
+    parse_script(code).is_some_and(|tree| list_nodes(tree.root_node()).iter().any(is_bash_test))
+}
+
+fn parse_script(code: &str) -> Option<Tree> {
+    let mut parser = Parser::new();
+    parser.set_language(&tree_sitter_bash::LANGUAGE.into()).ok()?;
+    parser.parse(code, None).filter(|tree| !tree.root_node().has_error())
+}
+
+fn add_failure_checks(code: &str) -> String {
+    let Some(tree) = code.contains(['|', '&']).then(|| parse_script(code)).flatten() else { return code.to_owned() };
+
+    let functions = list_nodes(tree.root_node()).into_iter().filter(|node| node.kind() == "function_definition");
+    let mut script = CheckedScript { code, functions: Vec::new(), insertions: Vec::new() };
+    script.functions = functions.filter_map(|function| script.find_name(function)).collect();
+
+    let mut blocks = vec![tree.root_node()];
+    while let Some(block) = blocks.pop() {
+        blocks.extend(script.check_block(block));
+    }
+    script.finish()
+}
+
+fn to_file_name(path: &str) -> &str {
+    path.rsplit('/').next().unwrap_or(path)
+}
+
+fn list_children(node: Node<'_>) -> Vec<Node<'_>> {
+    node.children(&mut node.walk()).collect()
+}
+
+/// The node and all that it contains, in the order of the text.
+fn list_nodes(node: Node<'_>) -> Vec<Node<'_>> {
+    let (mut nodes, mut waiting) = (Vec::new(), vec![node]);
+    while let Some(next) = waiting.pop() {
+        nodes.push(next);
+        waiting.extend(list_children(next).into_iter().rev());
+    }
+    nodes
+}
+
+/// One command of a statement, and the operator after it, if there is one.
+#[derive(Clone, Copy)]
+struct ChainLink<'tree> {
+    node: Node<'tree>,
+    /// The end of its redirections.
+    end: usize,
+    operator: &'tree str,
+}
+
+/// The parser hangs a redirection on all commands before it, so its nesting of pipes and lists is not the shell's.
+fn list_links(statement: Node<'_>) -> Vec<ChainLink<'_>> {
+    let (mut links, mut waiting) = (Vec::<ChainLink<'_>>::new(), vec![statement]);
+    while let Some(node) = waiting.pop() {
+        let is_redirected = node.kind() == "redirected_statement" && node.child_by_field_name("body").is_some();
+
+        match (node.kind(), links.last_mut()) {
+            _ if is_redirected => waiting.extend(list_children(node).into_iter().rev()),
+            ("list" | "pipeline", _) => waiting.extend(list_children(node).into_iter().rev()),
+            ("comment", _) => {}
+            (operator @ ("&&" | "||" | "|" | "|&"), Some(last)) => last.operator = operator,
+            ("file_redirect" | "herestring_redirect" | "heredoc_redirect", Some(last)) => {
+                last.end = node.end_byte();
+                // The rest of the line is inside the node of a here-document.
+                last.operator = node.child_by_field_name("operator").map_or("", |operator| operator.kind());
+            }
+            _ => links.push(ChainLink { node, end: node.end_byte(), operator: "" }),
+        }
+    }
+    links
+}
+
+struct CheckedScript<'a> {
+    code: &'a str,
+    functions: Vec<&'a str>,
+    /// Each with its position in the code.
+    insertions: Vec<(usize, String)>,
+}
+
+impl<'a> CheckedScript<'a> {
+    fn read(&self, node: Node<'_>) -> &'a str {
+        self.code.get(node.byte_range()).unwrap_or_default()
+    }
+
+    fn find_name(&self, command: Node<'_>) -> Option<&'a str> {
+        Some(to_file_name(self.read(command.child_by_field_name("name")?)))
+    }
+
+    /// Checks the statements of a block at which `set -e` stops. Returns the blocks inside them.
+    fn check_block<'tree>(&mut self, block: Node<'tree>) -> Vec<Node<'tree>> {
+        let mut children = list_children(block);
+        match block.kind() {
+            "if_statement" | "elif_clause" => {
+                drop(children.drain(..children.iter().position(|one| one.kind() == "then").unwrap_or(0)))
+            }
+            "while_statement" | "for_statement" | "c_style_for_statement" => {
+                children.retain(|one| one.kind() == "do_group")
+            }
+            "variable_assignment" | "string" => {
+                return children
+                    .into_iter()
+                    .filter(|one| one.kind() == "string" || self.is_checked_substitution(*one))
+                    .collect();
+            }
+            "program"
+            | "do_group"
+            | "compound_statement"
+            | "subshell"
+            | "else_clause"
+            | "case_statement"
+            | "case_item"
+            | "command_substitution" => {}
+            _ => return Vec::new(),
+        }
+
+        let is_waited_for = |statement: &Node<'_>| statement.next_sibling().is_none_or(|next| next.kind() != "&");
+        let statements = children.into_iter().filter(|child| child.is_named()).filter(is_waited_for);
+        statements.flat_map(|statement| self.check_statement(statement)).collect()
+    }
+
+    /// Whoever discards the errors of a substitution expects that it may find nothing.
+    fn is_checked_substitution(&self, node: Node<'_>) -> bool {
+        let text = self.read(node);
+        node.kind() == "command_substitution" && text.starts_with("$(") && !text.contains("/dev/null")
+    }
+
+    /// Returns its last command, which may be a block.
+    fn check_statement<'tree>(&mut self, statement: Node<'tree>) -> Option<Node<'tree>> {
+        let links = list_links(statement);
+        let pipes = Vec::from_iter(links.split_inclusive(|link| !["|", "|&"].contains(&link.operator)));
+        let (last, earlier) = pipes.split_last()?;
+        if links.last()?.operator == "||" {
+            return None;
+        }
+
+        if links.iter().all(|link| link.operator != "||") {
+            for (pipe, next) in earlier.iter().zip(pipes.iter().skip(1)) {
+                let (first, end) = (pipe.first()?, pipe.last()?);
+                if !self.is_condition(pipe, next.first()?.node) {
+                    self.insertions.push((first.node.start_byte(), "{ ".to_owned()));
+                    self.check_pipe(pipe);
+                    self.insertions.push((end.end, r#" || suil_stop "$?"; }"#.to_owned()));
+                }
+            }
+        }
+
+        self.check_pipe(last);
+        last.last().map(|link| link.node)
+    }
+
+    fn is_condition(&self, pipe: &[ChainLink<'_>], next: Node<'_>) -> bool {
+        let is_consequence =
+            next.kind() == "variable_assignment" || self.find_name(next).is_some_and(|name| JUMPS.contains(&name));
+        is_consequence || is_negated(pipe) || pipe.last().is_some_and(|last| self.asks(last.node))
+    }
+
+    /// True if the status of the command may be an answer.
+    fn asks(&self, node: Node<'_>) -> bool {
+        let asks = |node: &Node<'_>| {
+            if node.kind() != "command" {
+                return ["test_command", "(("].contains(&node.kind());
+            }
+
+            // The program may come after `sudo` or the like.
+            let words = Vec::from_iter(list_children(*node).into_iter().map(|word| to_file_name(self.read(word))));
+            let name = self.find_name(*node).unwrap_or_default();
+            let is_run = |program: &&str| {
+                *program == name || ["sudo", "xargs", "timeout", "env"].contains(&name) && words.contains(program)
+            };
+            let is_question = |(program, arguments): &(&str, &[&str])| {
+                is_run(program) && arguments.iter().any(|one| words.contains(one))
+            };
+
+            SEARCHES.iter().chain(TESTS).any(is_run)
+                || self.functions.contains(&name)
+                || QUESTIONS.iter().any(is_question)
+        };
+        list_nodes(node).iter().any(asks)
+    }
+
+    fn check_pipe(&mut self, pipe: &[ChainLink<'_>]) {
+        // A program whose reader leaves early may report that in any way.
+        let reads_part = |link: &ChainLink<'_>| {
+            let is_early_end = |word: &str| word == "head" || word.starts_with("-q") || word.starts_with("-m");
+            let name = self.find_name(link.node).filter(|name| *name == "head" || SEARCHES.contains(name));
+            name.is_some() && self.read(link.node).split_whitespace().any(is_early_end)
+        };
+        let first_checked = pipe.iter().rposition(reads_part).unwrap_or(0);
+        let Some(writers) = pipe.get(first_checked..pipe.len().saturating_sub(1)).filter(|_| !is_negated(pipe)) else {
+            return;
+        };
+
+        for link in writers {
+            let name = list_nodes(link.node)
+                .into_iter()
+                .find_map(|node| self.find_name(node).filter(|_| node.kind() == "command"));
+            if name == Some("yes") {
+                continue;
+            }
+
+            let program = shell::quote(&format!("`{}`", name.unwrap_or("(").replace('\n', " "))).to_string();
+            let asks = if self.asks(link.node) { "yes" } else { "no" };
+            let start = format!(" ( suil_program={program} suil_asks={asks}; trap suil_end_pipe EXIT; ( ");
+            self.insertions.extend([(link.node.start_byte(), start), (link.end, " ) )".to_owned())]);
+        }
+    }
+
+    fn finish(mut self) -> String {
+        if self.insertions.is_empty() {
+            return self.code.to_owned();
+        }
+        self.insertions.sort_by_key(|(position, _)| *position);
+
+        let (mut checked, mut copied) = (FUNCTIONS.to_owned(), 0);
+        for (position, text) in &self.insertions {
+            checked.extend([self.code.get(copied..*position).unwrap_or_default(), text]);
+            copied = *position;
+        }
+        checked + self.code.get(copied..).unwrap_or_default()
+    }
+}
+
+fn is_negated(pipe: &[ChainLink<'_>]) -> bool {
+    pipe.first().is_some_and(|first| first.node.kind() == "negated_command")
+}

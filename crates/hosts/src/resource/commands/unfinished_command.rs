@@ -1,0 +1,45 @@
+//! The node notes each start of a command with `creates`, because a command that fails halfway may have made that path already.
+
+use crate::resource::node_memory::build_node_key;
+use crate::resource::{FactRequest, Facts, OperationAttempts};
+use suil_base::core::shell;
+
+pub const FACT: &str = "unfinished";
+const USUAL_MINUTES: u64 = 30;
+
+/// The note is named after the path, so that it outlasts a corrected script.
+#[derive(Debug)]
+pub struct StartNote {
+    key: String,
+    request: FactRequest,
+}
+
+impl StartNote {
+    pub fn new(creates: &str, attempts: OperationAttempts) -> StartNote {
+        let key = build_node_key(creates);
+        let minutes = attempts.timeout.map_or(USUAL_MINUTES, |timeout| timeout.as_secs().div_ceil(60));
+        StartNote { request: FactRequest::new(FACT, [key.as_str(), creates, &minutes.to_string()]), key }
+    }
+
+    pub fn request(&self) -> FactRequest {
+        self.request.clone()
+    }
+
+    pub fn is_unfinished(&self, facts: &Facts) -> bool {
+        facts.known_fields(&self.request).is_ok_and(|fields| fields.bytes("note").is_some())
+    }
+
+    /// The file of the note, if the path has changed since the command ended.
+    pub fn find_if_outdated(&self, facts: &Facts) -> Option<String> {
+        let fields = facts.known_fields(&self.request).ok()?;
+        fields.text("note").filter(|_| fields.bytes("changed") == Some(b"yes"))
+    }
+
+    pub fn build_test(&self) -> String {
+        shell::join(["is_unfinished_command", &self.key])
+    }
+
+    pub fn surround(&self, script: &str) -> String {
+        format!("(\nnote_command_start {}\n{script})\n", self.key)
+    }
+}

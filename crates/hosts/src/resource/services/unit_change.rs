@@ -1,0 +1,161 @@
+//! What a new text of a unit file means for the unit, beyond the reload of systemd.
+
+use super::service::{UnitState, find_template, is_template};
+use super::unit::{self, find_unit_of_path};
+use crate::resource::{Facts, NodeState, OperationVerb, ResourceChange, TextDiff};
+use std::collections::BTreeSet;
+use suil_base::core::shell;
+
+/// systemd itself acts on these settings, so they apply to a running process too.
+const SETTINGS_OF_MANAGER: &[&str] = &[
+    "After",
+    "Before",
+    "Description",
+    "Documentation",
+    "ExecReload",
+    "ExecStop",
+    "ExecStopPost",
+    "KillMode",
+    "KillSignal",
+    "OnFailure",
+    "Restart",
+    "RestartSec",
+    "StartLimitBurst",
+    "StartLimitIntervalSec",
+    "SuccessExitStatus",
+    "TimeoutStartSec",
+    "TimeoutStopFailureMode",
+    "TimeoutStopSec",
+];
+const INSTALL: &str = "[Install]";
+
+#[derive(PartialEq, Eq)]
+struct UnitSetting {
+    section: String,
+    key: String,
+    value: String,
+}
+
+fn list_settings(text: &str) -> Vec<UnitSetting> {
+    let lines = text.lines().map(str::trim).filter(|line| !line.starts_with(['#', ';']));
+    let text = Vec::from_iter(lines).join("\n").replace("\\\n", " ");
+
+    let mut settings = Vec::new();
+    let mut section = "";
+    for line in text.lines() {
+        match line.split_once('=') {
+            Some((key, value)) => settings.push(UnitSetting {
+                section: section.to_owned(),
+                key: key.trim().to_owned(),
+                value: value.trim().to_owned(),
+            }),
+            None if line.starts_with('[') => section = line,
+            None => {}
+        }
+    }
+    settings
+}
+
+/// False if the running process is as the new text would start it.
+pub fn needs_restart(change: &ResourceChange) -> bool {
+    let list_settings_of_process = |text: &str| {
+        let mut settings = list_settings(text);
+        settings.retain(|one| one.section != INSTALL && !SETTINGS_OF_MANAGER.contains(&one.key.as_str()));
+        settings
+    };
+
+    let text = change.diff.text.as_ref().filter(|text| !text.is_excerpt);
+    text.is_none_or(|text| list_settings_of_process(&text.before) != list_settings_of_process(&text.after))
+}
+
+pub fn is_oneshot(text: &str) -> bool {
+    list_settings(text).iter().any(|setting| setting.key == "Type" && setting.value == "oneshot")
+}
+
+/// The symlinks that `systemctl enable` makes for this unit.
+fn list_boot_links(text: &str, unit: &str) -> BTreeSet<String> {
+    let mut links = BTreeSet::new();
+    for setting in list_settings(text).iter().filter(|setting| setting.section == INSTALL) {
+        for name in setting.value.split_whitespace().filter(|name| !name.contains(['/', '%'])) {
+            links.extend(match setting.key.as_str() {
+                "WantedBy" => Some(format!("{name}.wants/{unit}")),
+                "RequiredBy" => Some(format!("{name}.requires/{unit}")),
+                "Alias" if !is_template(name) => Some(name.to_owned()),
+                _ => None,
+            });
+        }
+    }
+    links.iter().map(|link| format!("{}/{link}", unit::FOLDER)).collect()
+}
+
+/// Completes a change if it rewrites a unit file or a drop-in.
+pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: bool, facts: &Facts) {
+    let [file] = change.replaces.as_slice() else { return };
+    let Some((unit, text)) = find_unit_of_path(&file.path).zip(change.diff.text.as_ref()) else { return };
+    if change.verb == OperationVerb::Remove {
+        return;
+    }
+    let (path, text) = (shell::quote(&file.path), text.clone());
+
+    // Another release of suil may write such a setting differently. A file that is newer than its process would cause a restart later.
+    if is_of_stock_module
+        && change.verb == OperationVerb::Change
+        && unit.ends_with(".service")
+        && !needs_restart(change)
+    {
+        change.traits.triggers_nothing = true;
+        let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nsystemctl daemon-reload\n");
+        change.action.surround(&format!("unit_time=$(stat -c %Y -- {path})\n"), &keep_time);
+    }
+
+    let known_units =
+        facts.iter().filter(|(request, _)| request.kind == "service").flat_map(|(request, _)| &request.args);
+    let is_of_file = |known: &&String| **known == unit || find_template(known).as_ref() == Some(&unit);
+    if !text.before.is_empty() {
+        known_units.filter(is_of_file).for_each(|unit| move_boot_links(change, unit, &text, facts));
+    }
+}
+
+/// `systemctl reenable` would also delete the links that a person has added.
+fn move_boot_links(change: &mut ResourceChange, unit: &str, text: &TextDiff, facts: &Facts) {
+    let [before, after] = [&text.before, &text.after].map(|text| list_boot_links(text, unit));
+    if before == after || !UnitState::read(facts, unit).is_ok_and(|state| state.has_boot_link()) {
+        return;
+    }
+
+    let mut script = String::new();
+    for link in &before - &after {
+        script += &format!("[ ! -L {0} ] || rm -- {0}\n", shell::quote(&link));
+    }
+    script += &match after.is_empty() {
+        true => "systemctl daemon-reload\n".to_owned(),
+        false => format!("systemctl enable -q -- {}\n", shell::quote(unit)),
+    };
+
+    change.action.surround("", &script);
+    change.undo.states.extend((&before ^ &after).into_iter().map(NodeState::Entry));
+    change.remarks.push(("at boot", format!("the links of {unit} follow its new [Install] section")));
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::resource::ResourceDiff;
+
+    #[test]
+    fn only_a_setting_of_the_process_needs_a_restart() {
+        let before = "[Unit]\nDescription=a\n[Service]\nExecStart=app \\\n  --port 1\n[Install]\nWantedBy=a.target\n";
+
+        for (old, new, is_needed) in [
+            ("Description=a", "# new\nDescription = b", false),
+            ("a.target", "b.target", false),
+            ("[Service]", "[Service]\nRestart=always", false),
+            ("--port 1", "--port 2", true),
+            ("[Service]", "[Service]\nUser=app", true),
+        ] {
+            let text = TextDiff { before: before.to_owned(), after: before.replace(old, new), ..TextDiff::default() };
+            let diff = ResourceDiff { text: Some(text), ..ResourceDiff::default() };
+            assert_eq!(needs_restart(&ResourceChange { diff, ..ResourceChange::default() }), is_needed, "{new}");
+        }
+    }
+}

@@ -1,0 +1,65 @@
+//! Asks the health checks without disturbing them. A site may limit requests with any status, and asking everything again would keep
+//! that limit exhausted. So only the failed probes are repeated, one at a time, after a pause that grows.
+
+use crate::plan::health::{FailedProbes, HealthReading, list_probes};
+use crate::run::node::NodeRun;
+use std::time::Duration;
+use suil_base::core::Problem;
+
+const FIRST_PAUSE: Duration = Duration::from_secs(1);
+const LAST_PAUSE: Duration = Duration::from_secs(2);
+/// Once a pause has cured a probe, the site is known to have a limit.
+const LAST_PAUSE_AT_LIMIT: Duration = Duration::from_secs(16);
+
+impl NodeRun<'_> {
+    /// `checks` is the script for all checks.
+    pub(super) async fn read_gently(&mut self, checks: &str) -> Result<HealthReading, Problem> {
+        let Some(health) = &mut self.state.health else { return Ok(HealthReading::default()) };
+        let is_restored = std::mem::take(&mut health.is_restored);
+
+        let known_failures = list_probes(&health.losses);
+        if let Some(last) = health.now.clone().filter(|_| !known_failures.is_empty() && !is_restored) {
+            let reading = self.repeat_probes(&known_failures, last).await?;
+            if known_failures.is_subset(&self.list_failed_probes(&reading)) {
+                return Ok(reading);
+            }
+        }
+
+        let mut reading = self.ask_checks(checks).await?;
+        let mut failed = self.list_failed_probes(&reading);
+        let (mut pause, mut last_pause) = (FIRST_PAUSE, LAST_PAUSE);
+
+        while pause <= last_pause && reading.answers.may_be_limited(&failed) && !self.runner.cancellation.is_requested()
+        {
+            self.wait_on_node(pause).await?;
+            reading = self.repeat_probes(&failed, reading).await?;
+
+            let still_failed = self.list_failed_probes(&reading);
+            if still_failed.len() < failed.len() {
+                last_pause = LAST_PAUSE_AT_LIMIT;
+            } else {
+                pause *= 2;
+            }
+            failed = still_failed;
+        }
+        Ok(reading)
+    }
+
+    /// The services are read anew, and the other answers stay.
+    async fn repeat_probes(
+        &mut self,
+        failed: &FailedProbes,
+        mut earlier: HealthReading,
+    ) -> Result<HealthReading, Problem> {
+        let Some(health) = &self.state.health else { return Ok(earlier) };
+        let later = self.ask_checks(&health.checks.build_repetition(failed, health.pace)).await?;
+
+        earlier.answers.update(failed, &later.answers);
+        Ok(HealthReading { answers: earlier.answers, ..later })
+    }
+
+    fn list_failed_probes(&self, reading: &HealthReading) -> FailedProbes {
+        let health = self.state.health.as_ref();
+        health.map(|health| health.checks.list_failed_probes(&health.baseline, reading)).unwrap_or_default()
+    }
+}

@@ -1,0 +1,264 @@
+//! What is written is in force, and what suil has turned on goes with the data. `tests/runs/node_histories.py` compares whole nodes.
+
+use super::node_story::NodeStory;
+use crate::common::processes::CommandOutput;
+use std::process::Command;
+
+const SLEEPER: &str = r"[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n";
+/// It needs its library only with the setting `backend`, and only at its start.
+const OLDER_SERVICE: &str = r"echo 'a = 1' >/etc/db.ini
+printf '%s\n' '#!/bin/sh' '! grep -q backend $1 || [ -d /usr/share/fleet-lib ] || exit 1' '[ ! -e /srv/strict ] || grep -q backend $1 || exit 1' 'exec sleep infinity' >/opt/db
+chmod +x /opt/db
+printf '%s\n' [Service] 'ExecStart=/opt/db /etc/db.ini' [Install] WantedBy=multi-user.target >/etc/systemd/system/db.service
+systemctl enable -q db";
+
+fn run_sweep(arguments: &[&str]) {
+    let mut sweep = Command::new("python3");
+    sweep.arg("tests/runs/node_histories.py").args(arguments).args(["--suil", env!("CARGO_BIN_EXE_suil")]);
+    CommandOutput::from(sweep.output().expect("python3 runs")).expect(0);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn five_histories_end_like_a_new_node() {
+    run_sweep(&["--cases", "5"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_histories_that_once_differed_end_like_a_new_node() {
+    run_sweep(&["--cases", "1000"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_comparison_finds_planted_faults() {
+    run_sweep(&["--planted"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_change_that_only_a_restart_would_put_in_force_needs_a_line() {
+    let story = NodeStory::start();
+    let declare = |memory: u8, triggers: &str| {
+        let edit = format!("line /etc/memcached.conf: {{match: '^-m ', line: -m {memory}}}");
+        let others = "file /etc/logrotate.d/memcached: {content: a}";
+        story
+            .declare_resources(1, &["package memcached:", &edit, others, &format!("service memcached: {{{triggers}}}")])
+    };
+    let has_memory = |memory: u8| story.check(&format!("soon pgrep -f '^/usr/bin/memcached .*-m {memory} '"));
+
+    declare(32, "").apply(&[]);
+    has_memory(32);
+    declare(48, "").run(
+        "apply --confirm",
+        1,
+        &["only a restart of `memcached`", "`restart_on: [file /etc/memcached.conf]`"],
+    );
+    declare(48, "restart_on: [file /etc/memcached.conf]").apply(&["restart memcached"]);
+    has_memory(48);
+
+    declare(56, "restart_on: []").apply(&["!restart memcached"]);
+    has_memory(48);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_broken_file_of_a_service_is_checked_before_the_reload() {
+    let story = NodeStory::start();
+    let declare = |text: &str| {
+        let site = format!("file /etc/nginx/conf.d/a.conf: {{content: 'server {{ listen 8081; {text}; }}'}}");
+        story.declare_resources(1, &["service nginx:", &site, "file /etc/logrotate.d/nginx: {content: a}"])
+    };
+
+    declare("return 200 one").apply(&[]);
+    declare("return 200 two").apply(&["reload nginx"]);
+    declare("retrun 200 three").run("apply --confirm", 1, &["refuses the configuration"]);
+    story.check("is two curl -s http://127.0.0.1:8081/; nginx -t");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_unit_restarts_its_service_only_if_the_process_depends_on_the_change() {
+    let story = NodeStory::start();
+    let declare = |unit: &str, job: &str| {
+        let job = format!(
+            r#"unit job.service: {{content: "[Service]\nType=oneshot\nExecStart=sh -c 'echo {job} >>/srv/runs'"}}"#
+        );
+        let unit = format!("unit app.service: {{content: \"{unit}\"}}");
+        story.declare_resources(1, &[&unit, "service app:", &job, "service job:"])
+    };
+
+    declare(SLEEPER, "one").apply(&[]);
+    story.check("systemctl show -p MainPID app >/srv/pid; systemctl add-wants -q timers.target app");
+
+    let moved = format!(r"[Unit]\nDescription=new\n{}", SLEEPER.replace("multi-user", "graphical"));
+    declare(&moved, "two").apply(&["!restart", "follow its new [Install] section"]);
+    story.check("systemctl show -p MainPID app | cmp - /srv/pid; ! grep -qs two /srv/runs");
+    let links = "cd /etc/systemd/system; echo *.wants/app.service";
+    story.check(&format!("is 'graphical.target.wants/app.service timers.target.wants/app.service' sh -c '{links}'"));
+
+    story.run("undo --confirm", 0, &[]);
+    story.check(&format!("is 'multi-user.target.wants/app.service timers.target.wants/app.service' sh -c '{links}'"));
+
+    declare(&SLEEPER.replace("infinity", "9000000"), "one").apply(&["restart app"]);
+    story.check("pgrep -fx '/bin/sleep 9000000'");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_failed_service_restarts_after_its_repair() {
+    let story = NodeStory::start();
+    story.check(&format!("{OLDER_SERVICE}; touch /srv/strict; systemctl start db; soon systemctl is-failed db"));
+
+    let entries = [
+        "package fleet-lib:",
+        "setting /etc/db.ini: {key: backend, value: a}",
+        "service db: {restart_on: [file /etc/db.ini]}",
+    ];
+    story.declare_resources(1, &entries).apply(&["restart db"]);
+    story.check("systemctl is-active db");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_job_goes_as_a_whole_or_stays_as_a_whole() {
+    let story = NodeStory::start();
+    let job = [
+        "package fleet-lib:",
+        "setting /etc/db.ini: {key: backend, value: a}",
+        "service db: {running: yes, restart_on: [file /etc/db.ini]}",
+    ];
+    let survives_restart = "systemctl restart db; soon pgrep -fx 'sleep infinity'";
+    let nothing = ["directory /srv/other:"];
+
+    story.check(&format!("{OLDER_SERVICE}; systemctl start db"));
+    story.declare_resources(1, &job).apply(&[]);
+
+    // A failed restart restores all of it.
+    story.check("touch /srv/strict");
+    story.declare_resources(1, &nothing).run("apply --confirm", 1, &[]);
+    story.check(&format!("grep backend /etc/db.ini; ls /usr/share/fleet-lib; {survives_restart}; rm /srv/strict"));
+
+    story.apply(&["remove fleet-lib", "restart db"]);
+    story.check(&format!("is 'a = 1' cat /etc/db.ini; {survives_restart}"));
+
+    // This time, the service has never run without the setting.
+    story.check("systemctl stop db; touch /srv/strict");
+    story.declare_resources(1, &job).apply(&[]);
+    story
+        .declare_resources(1, &nothing)
+        .apply(&["a service that stays needs it", "it left the data with settings that stay"]);
+    story.apply(&[]);
+    story.check(&format!("grep backend /etc/db.ini; {survives_restart}"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn the_instances_of_a_person_stay_until_their_template_goes_and_return_with_an_undo() {
+    let story = NodeStory::start();
+    let template = format!("unit thumbs@.service: {{content: \"{SLEEPER}\"}}");
+    story.declare_resources(1, &[&template, "service thumbs@png:", "service thumbs@jpeg:"]).apply(&[]);
+    story.check("systemctl enable -q --now thumbs@gif");
+
+    story.declare_resources(1, &[&template, "service thumbs@png:"]).apply(&[]);
+    story.check(
+        "! systemctl is-active thumbs@jpeg && ! systemctl is-enabled thumbs@jpeg && systemctl is-active thumbs@gif",
+    );
+
+    story.declare_resources(1, &["directory /srv/other:"]).apply(&[]);
+    story.run("undo --confirm", 0, &[]);
+    story.check(
+        "for name in png gif; do systemctl is-active thumbs@$name && systemctl is-enabled thumbs@$name || exit 1; done",
+    );
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_group_stays_if_another_declaration_gives_it_or_suil_has_not() {
+    let story = NodeStory::start();
+    story.check("useradd -m dana -G news");
+    story.declare_resources(1, &["user dana: {groups: [adm, mail]}"]).apply(&[]);
+
+    story.declare_resources(1, &["group mail: {members: [dana]}"]).apply(&[]);
+    story.check("is 'dana mail news' id -Gn dana");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_address_with_the_old_checksum_passes_only_as_a_mirror() {
+    const SHA256: &str = "2c8b08da5ce60398e1f19af0e5dccc744df274b826abe585eaba68c525434806";
+    let story = NodeStory::start();
+    story.check("mkdir -p /srv/web; serve; echo one | tee /srv/web/one >/srv/web/mirror; echo two >/srv/web/two");
+    let declare = |name: &str| {
+        let entry = format!("download /opt/tool: {{url: 'http://127.0.0.1:8099/{name}', sha256: {SHA256}}}");
+        story.declare_resources(1, &[&entry])
+    };
+
+    declare("one?Expires=1").apply(&[]);
+    declare("one?Expires=2").run("plan --detailed-exitcode", 0, &[]);
+    declare("mirror").apply(&["check the new address"]);
+    for _ in 0..2 {
+        declare("two").run("apply --confirm", 1, &["has the sha256"]);
+    }
+    story.check("is one cat /opt/tool");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn no_change_of_a_timer_runs_its_job() {
+    let story = NodeStory::start();
+    let declare =
+        |schedule: &str| story.declare_resources(1, &[&format!("timer feed: {{command: touch /srv/ran, {schedule}}}")]);
+    let has_next_time = "lacks infinity systemctl show -p NextElapseUSecMonotonic feed.timer";
+
+    declare("on_calendar: '*-02-29'").apply(&[]);
+    for schedule in ["every: 1h", "on_boot: 1s", "every: 2h, persistent: yes", "every: 1h, on_calendar: '*-02-29'"] {
+        declare(schedule).apply(&[]);
+        story.check("systemctl daemon-reload; lacks running systemctl show -p SubState feed.timer; [ ! -e /srv/ran ]");
+        story.check(if schedule.contains("every") { has_next_time } else { "true" });
+    }
+
+    declare("every: 1s").apply(&[]);
+    story.check("soon test -e /srv/ran");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn probes_do_not_trip_a_rate_limit_and_a_broken_site_still_fails() {
+    let story = NodeStory::start();
+    story.check("mkdir -p /srv/www; echo hello >/srv/www/index.html");
+    let declare = |text: &str, extra: &str| {
+        let format_site = |name| {
+            format!(
+                "    - {{name: {name}.example.com, root: /srv/www, extra: 'limit_req zone=clients burst=5 nodelay; {extra}'}}\n"
+            )
+        };
+        let sites = ["shop", "blog", "wiki"].map(format_site).concat();
+        story.declare(&format!(
+            "modules: [nginx, resources]\nresources:\n  file /etc/issue.net: {{content: {text}}}\n\
+             nginx:\n  extra: limit_req_zone $binary_remote_addr zone=clients:10m rate=1r/s;\n  sites:\n{sites}"
+        ))
+    };
+
+    declare("a", "").run("apply --confirm", 0, &[]);
+    for text in ["b", "c"] {
+        declare(text, "").run("apply --confirm", 0, &[]);
+    }
+
+    story.check("systemctl restart nginx");
+    declare("c", "return 503;").run("apply --confirm", 1, &["answers 503"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_crash_loop_is_found_whatever_the_uptime_says() {
+    let story = NodeStory::start();
+    story.check(
+        r"printf '%s\n' [Unit] StartLimitIntervalSec=0 [Service] Restart=always RestartSec=0 'ExecStart=/opt/loop' >/etc/systemd/system/loop.service
+        printf '%s\n' '#!/bin/sh' 'echo >>/srv/lives; [ $(wc -l </srv/lives) -gt 3 ] && exec sleep infinity; exit 1' >/opt/loop; chmod +x /opt/loop
+        echo '5.00 5.00' >/srv/uptime; mount --bind /srv/uptime /proc/uptime
+        systemctl start loop; soon pgrep -fx 'sleep infinity'",
+    );
+    story.declare_resources(1, &["service loop: {running: yes}"]).run("plan", 0, &["ends again and again"]);
+}
