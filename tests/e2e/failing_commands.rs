@@ -22,6 +22,8 @@ fn a_failure_in_a_pipe_or_before_and_fails_the_command() {
         ("for name in a; do\n  ls /srv/missing | cat\ndone", "`ls` failed in a pipe"),
         ("version=$(cat /srv/missing | sort)", "`cat` failed in a pipe"),
         ("grep a /srv/missing | cat", "with status 2"),
+        (r#"sh -c "$(cat /srv/missing)""#, "the command in `$(…)` failed"),
+        ("build() { cd /srv/missing && make; echo built; }\nall() { build; }\nall", "/srv/missing"),
         ("#!/bin/bash\n[[ -d /etc ]] && ls /srv/missing | cat", "`ls` failed in a pipe"),
     ] {
         for user in ["", "user: nobody"] {
@@ -48,6 +50,9 @@ if cat /srv/missing | cat; then :; fi
 cat /srv/missing | cat || exit 5
 ! cat /srv/missing | grep -q a
 for try in 1 2; do [ "$try" = 2 ] || false && break; done
+is_ready() { cd /srv/missing && true; false; }
+if is_ready; then exit 6; fi
+sh -c "$(echo true)"
 optional=$(cat /srv/missing 2>/dev/null | sort)
 set +e
 false | true

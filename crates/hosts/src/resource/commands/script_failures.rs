@@ -1,7 +1,7 @@
-//! Makes a script of the user fail where `set -e` alone would go on: in a pipe, and before `&&`.
+//! Makes a script of the user fail where `set -e` alone would go on: in a pipe, before `&&`, and in `sh -c "$(…)"`.
 //!
 //! Debian 12's sh has no `pipefail`, and that option would also take `grep` without a match for a failure. So each such command gets a
-//! check around it, on its own line. Conditions and functions stay as they are, and so does a script that cannot be parsed.
+//! check around it, on its own line. Conditions stay as they are, with the functions that they call, and so does a script that cannot be parsed.
 
 use suil_base::core::shell;
 use tree_sitter::{Node, Parser, Tree};
@@ -11,7 +11,8 @@ const FUNCTIONS: &str = concat!(
     r#"suil_script=$(exec sh -c 'echo "$PPID"'); trap 'exit 1' URG; "#,
     r#"suil_stop() { case $- in *e*) exit "$1" ;; esac; return "$1"; }; "#,
     r#"suil_end_pipe() { set -- "$?"; case $1:$suil_asks:$- in 0:* | 141:* | 1:yes:*) ;; *:*:*e*) "#,
-    r#"echo "$suil_program failed in a pipe, with status $1" >&2; kill -URG "$suil_script" ;; esac; }; "#,
+    r#"suil_fail "$suil_program failed in a pipe" "$1" ;; esac; }; "#,
+    r#"suil_fail() { echo "$1, with status $2" >&2; kill -URG "$suil_script"; }; "#,
 );
 
 /// Their status 1 is an answer.
@@ -76,15 +77,30 @@ fn parse_script(code: &str) -> Option<Tree> {
 }
 
 fn add_failure_checks(code: &str) -> String {
-    let Some(tree) = code.contains(['|', '&']).then(|| parse_script(code)).flatten() else { return code.to_owned() };
+    let may_hide_failure = code.contains(['|', '&']) || code.contains("$(");
+    let Some(tree) = may_hide_failure.then(|| parse_script(code)).flatten() else { return code.to_owned() };
+    let nodes = list_nodes(tree.root_node());
 
-    let functions = list_nodes(tree.root_node()).into_iter().filter(|node| node.kind() == "function_definition");
+    let mut functions = Vec::from_iter(nodes.iter().copied().filter(|node| node.kind() == "function_definition"));
     let mut script = CheckedScript { code, functions: Vec::new(), insertions: Vec::new() };
-    script.functions = functions.filter_map(|function| script.find_name(function)).collect();
+    script.functions = functions.iter().filter_map(|function| script.find_name(*function)).collect();
 
     let mut blocks = vec![tree.root_node()];
+    let mut checked_calls = Vec::new();
     while let Some(block) = blocks.pop() {
+        checked_calls.extend(script.find_name(block).filter(|_| block.kind() == "command"));
         blocks.extend(script.check_block(block));
+
+        // `set -e` holds inside a function only if no condition calls it. Its name is there once more, in its definition.
+        let has_only_checked_calls = |function: &mut Node<'_>| {
+            let name = script.find_name(*function);
+            let mentions = nodes.iter().filter(|node| node.kind() == "word" && Some(script.read(**node)) == name);
+            mentions.count() == 1 + checked_calls.iter().filter(|call| Some(**call) == name).count()
+        };
+        if blocks.is_empty() {
+            let checked = functions.extract_if(.., has_only_checked_calls);
+            blocks.extend(checked.filter_map(|function| function.child_by_field_name("body")));
+        }
     }
     script.finish()
 }
@@ -170,6 +186,10 @@ impl<'a> CheckedScript<'a> {
                     .filter(|one| one.kind() == "string" || self.is_checked_substitution(*one))
                     .collect();
             }
+            "command" => {
+                self.check_fetched_script(block);
+                return Vec::new();
+            }
             "program"
             | "do_group"
             | "compound_statement"
@@ -184,6 +204,24 @@ impl<'a> CheckedScript<'a> {
         let is_waited_for = |statement: &Node<'_>| statement.next_sibling().is_none_or(|next| next.kind() != "&");
         let statements = children.into_iter().filter(|child| child.is_named()).filter(is_waited_for);
         statements.flat_map(|statement| self.check_statement(statement)).collect()
+    }
+
+    /// If the substitution in `sh -c "$(curl …)"` fails, the shell gets an empty script, and that succeeds.
+    fn check_fetched_script(&mut self, command: Node<'_>) {
+        let words = list_children(command);
+        let is_shell = |word: &Node<'_>| SHELLS.contains(&to_file_name(self.read(*word)));
+        let text = words.iter().skip_while(|word| !is_shell(word)).find(|word| word.kind() == "string");
+
+        let substitution = text.filter(|text| text.named_child_count() == 1).and_then(|text| text.named_child(0));
+        if let Some(node) =
+            substitution.filter(|node| self.read(*node).starts_with("$(") && node.kind() == "command_substitution")
+        {
+            let end = r#" ) || suil_fail 'the command in `$(…)` failed' "$?""#;
+            self.insertions.extend([
+                (node.start_byte() + "$(".len(), " ( ".to_owned()),
+                (node.end_byte() - ")".len(), end.to_owned()),
+            ]);
+        }
     }
 
     /// Whoever discards the errors of a substitution expects that it may find nothing.
