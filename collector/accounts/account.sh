@@ -20,14 +20,14 @@ local_group() {
 }
 
 # user_set NAME [KEY=VALUE…]: creates the user, or changes an existing one. Keys: uid, group, groups (separated by
-# commas), only_groups=yes, comment, home, shell, system=yes, create_home=yes|no. For an existing user: make_home=yes:
+# commas), only_groups=yes, comment, home, shell, system=yes, create_home=yes|no. For an existing user: not_groups. make_home=yes:
 # the home folder is missing; keep_home=yes: only the account changes. late_shell=yes: a later operation installs the
 # shell. unlock=yes: a failed removal has locked the account. expires, password_days: limits in days. ssh_key=yes: makes a key.
 user_set() {
     user_name=$1
     shift
     user_uid='' user_group='' user_groups='' user_only=no user_comment='' user_home='' user_shell='' user_system=no user_create=yes
-    user_make_home=no user_keep_home=no user_late_shell=no user_locked=no user_expires='' user_days='' user_key=no
+    user_make_home=no user_keep_home=no user_late_shell=no user_locked=no user_expires='' user_days='' user_key=no user_not=''
     user_has=' '
     for user_pair in "$@"; do
         user_has="$user_has${user_pair%%=*} "
@@ -37,6 +37,7 @@ user_set() {
             group=*) user_group=${user_pair#*=} ;;
             groups=*) user_groups=${user_pair#*=} ;;
             only_groups=*) user_only=${user_pair#*=} ;;
+            not_groups=*) user_not=${user_pair#*=} ;;
             comment=*) user_comment=${user_pair#*=} ;;
             home=*) user_home=${user_pair#*=} ;;
             shell=*) user_shell=${user_pair#*=} ;;
@@ -59,6 +60,7 @@ user_set() {
             fi
             ;;
     esac
+    [ -z "$user_not" ] || user_keep_other_groups
     user_is_there=no
     if local_user "$user_name"; then user_is_there=yes && home_before; fi
     if command -v useradd >/dev/null 2>&1; then
@@ -70,6 +72,14 @@ user_set() {
     [ "$user_locked" = no ] || user_unlock "$user_name"
     user_set_limits
     [ "$user_key" = no ] || user_make_key
+}
+
+# The account tools remove a user from a group by setting the list of all others. An earlier operation may have changed that list.
+user_keep_other_groups() {
+    user_groups=$(awk -F: -v name=",$user_name," -v dropped=",$user_not," -v list="$user_groups" '
+        index("," $4 ",", name) && !index(dropped "," list ",", "," $1 ",") { list = list (list == "" ? "" : ",") $1 }
+        END { print list }' /etc/group)
+    user_only=yes user_has="${user_has}groups "
 }
 
 user_set_shadow() {

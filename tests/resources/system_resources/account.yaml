@@ -53,10 +53,10 @@ a user leaves the groups that are ruled out, and stays in all others:
   plan: |
     Change: change user jane
       groups: audio, sudo -> audio, adm
-      $ user_set jane groups=audio,adm only_groups=yes
+      $ user_set jane groups=adm not_groups=sudo,wheel
     Change: change user john
       groups: sudo -> 
-      $ user_set john groups= only_groups=yes
+      $ user_set john not_groups=sudo
     Create: create user new
       $ user_set new create_home=yes
 a group cannot be wanted and ruled out:

@@ -613,13 +613,10 @@ impl UserResource {
 
     fn change_account(&self, diff: ResourceDiff, there: bool, found: &[String], more: Vec<String>) -> ResourceChange {
         let yes = |yes: bool| yes.then(|| "yes".to_owned());
-        // The account tools remove a user from a group by setting the list of the user's other groups.
-        let leaves = there && found.iter().any(|name| self.not_groups.contains(name));
-        let groups = if leaves { Some(self.groups_after(found)) } else { self.groups.clone() };
         let mut words = vec![
             ("uid", self.uid.map(|uid| uid.to_string())),
             ("group", self.group.clone()),
-            ("groups", groups.map(|groups| groups.join(","))),
+            ("groups", self.groups.as_ref().map(|groups| groups.join(","))),
             ("comment", self.comment.clone()),
             ("home", self.home.clone()),
             ("shell", self.shell.clone()),
@@ -630,7 +627,10 @@ impl UserResource {
         if there && !diff.attributes.is_empty() {
             words.retain(|(name, _)| differs(name));
         }
-        words.push(("only_groups", yes((self.only_groups || leaves) && (!there || differs("groups")))));
+        let is_exact = self.only_groups && self.groups.is_some();
+        let leaves = differs("groups") && !is_exact && found.iter().any(|name| self.not_groups.contains(name));
+        words.push(("only_groups", yes(is_exact && (!there || differs("groups")))));
+        words.push(("not_groups", leaves.then(|| self.not_groups.join(","))));
         words.push(("ssh_key", yes(differs("ssh_key"))));
         if !there {
             words.push(("system", yes(self.system)));
