@@ -206,6 +206,31 @@ fn a_new_address_with_the_old_checksum_passes_only_as_a_mirror() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_program_from_a_new_address_runs_if_the_help_is_followed() {
+    let story = NodeStory::start();
+    story.check(
+        r"mkdir -p /srv/web; serve; for n in 1 2; do printf '#!/bin/sh\nexec sleep 900000%s\n' $n >/srv/web/$n; done",
+    );
+    let declare = |version: u8, attributes: &str| {
+        let download =
+            format!("download /opt/tool: {{url: 'http://127.0.0.1:8099/{version}', trusted: yes, mode: '0755'}}");
+        let unit = r#"unit tool.service: {content: "[Service]\nExecStart=/opt/tool\n[Install]\nWantedBy=multi-user.target\n"}"#;
+        story.declare_resources(1, &[&download, unit, &format!("service tool: {{{attributes}}}")])
+    };
+
+    declare(1, "").apply(&[]);
+    declare(2, "").run(
+        "apply --confirm",
+        1,
+        &["`running: yes`, `enabled: yes` and `restart_on: [download /opt/tool]`"],
+    );
+    declare(2, "restart_on: [download /opt/tool]").run("apply --confirm", 1, &["no longer be started and enabled"]);
+    declare(2, "running: yes, enabled: yes, restart_on: [download /opt/tool]").apply(&["restart tool", "!disable"]);
+    story.check("pgrep -fx 'sleep 9000002'; is enabled systemctl is-enabled tool");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn no_change_of_a_timer_runs_its_job() {
     let story = NodeStory::start();
     let declare =

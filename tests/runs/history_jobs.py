@@ -114,7 +114,7 @@ def server(o: SimpleNamespace) -> Resources:
         | {f"directory /etc/{o.name}": {}, f"file {settings}": {"content": o.text}}
         | {f"unit {o.name}.service": format_unit("\n".join(lines), o.target, o.description)}
         | when(o.limit != "none", drop_in)
-        | {f"service {o.name}": STATES[o.state] | triggers}
+        | {f"service {o.name}": (STATES[o.state] or when(bool(triggers), RUNNING)) | triggers}
     )
 
 
@@ -299,9 +299,9 @@ def command(o: SimpleNamespace) -> Resources:
     return {f"file {source}": {"content": o.text}, f"command copy {o.name}": copy} | when(o.checks == "yes", checks)
 
 
-@job({"options": ("size=1m", "size=2m", "size=2m,noexec"), "text": ONE_TWO}, data=("file /mnt/NAME*",), weight=2)
+@job({"options": ("size=1m", "size=2m", "size=2m,noexec")}, data=("file /mnt/NAME*",), weight=2)
 def mount(o: SimpleNamespace) -> Resources:
-    return {f"mount /mnt/{o.name}": {"source": o.text, "type": "tmpfs", "options": o.options}}
+    return {f"mount /mnt/{o.name}": {"source": "tmpfs", "type": "tmpfs", "options": o.options}}
 
 
 @job(

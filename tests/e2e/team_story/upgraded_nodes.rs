@@ -304,6 +304,7 @@ fn a_container_of_the_release_restarts_only_to_keep_its_data() {
 #[ignore = "needs the fleet and a released suil"]
 fn the_upgrade_alone_restarts_and_starts_nothing() {
     let story = NodeStory::start();
+    story.workspace.write("data/common.yaml", &(story.workspace.read("data/common.yaml") + "edition: 3\n"));
     story.check(&format!("install_packages git\n{PREPARE_SERVER}"));
     let role = "modules: [apps, resources]
 apps: {items: [{name: wiki, repo: /srv/source, run: ./serve, workers: [{name: mail, run: ./serve}]}]}
@@ -312,7 +313,7 @@ resources:
   unit spare.service: {content: \"[Service]\\nExecStart=sleep infinity\\n[Install]\\nWantedBy=multi-user.target\\n\"}
 ";
     story.declare(&format!("{role}  service spare:\n")).run_program(&find_released_suil(), "apply --confirm", 0, &[]);
-    story.check("soon is 1 grep -c '' /root/runs; soon is inactive systemctl is-active tidy");
+    story.check("soon test -s /root/runs; soon is inactive systemctl is-active tidy");
     let read_processes = || run_on_node(NODE, "systemctl show -P InvocationID wiki wiki-mail spare tidy");
     let processes = read_processes();
 

@@ -293,7 +293,17 @@ impl DesiredState {
             .collect();
 
         let mut remaining = operation_order::plan_node(&self.node, &inputs, facts);
-        remaining.operations.retain(|operation| !operation.change.traits.follows_memory);
+        let mut settled = Vec::new();
+        remaining.operations.retain(|operation| {
+            let causes = &operation.triggered_by;
+            let is_consequence = !causes.is_empty() && causes.iter().all(|cause| settled.contains(cause));
+
+            let is_settled = operation.change.traits.follows_memory || is_consequence;
+            if is_settled {
+                settled.extend(operation.resources.iter().cloned());
+            }
+            !is_settled
+        });
         remaining
     }
 

@@ -133,7 +133,10 @@ impl<'a> TriggerSearch<'a> {
         let path = &cause.changed.path;
         let is_likely = match self.find_unit_text(service) {
             Some(text) => text.contains(path),
-            None => has_similar_name(path, &service.unit) || self.is_in_folder_of_new_package(path),
+            None if self.services.iter().any(|any| has_similar_name(path, &any.unit)) => {
+                has_similar_name(path, &service.unit)
+            }
+            None => self.is_in_folder_of_new_package(path),
         };
         is_likely.then_some(TriggerAction::Restart)
     }

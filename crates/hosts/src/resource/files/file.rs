@@ -553,7 +553,8 @@ impl FileResource {
             action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
             remarks: found.describe_hard_links(),
             undo: Undo::saves(backup_state.into_iter().chain(state)),
-            replaces: differs.then(|| self.to_replaced_file(found)).into_iter().collect(),
+            // Without a digest, nothing shows that the content stays the same.
+            replaces: Vec::from_iter((differs || self.sha256.is_none()).then(|| self.to_replaced_file(found))),
             ..ResourceChange::default()
         }
     }

@@ -115,9 +115,13 @@ pub fn is_bare(resource: &dyn Resource) -> bool {
 
 /// The meaning of a bare declaration, if no other one says whether the service runs.
 pub fn start_bare_service(bare: &dyn Resource) -> BuiltResource {
-    let on = PlainValue::from_iter([("running", PlainValue::Bool(true)), ("enabled", PlainValue::Bool(true))]);
-    let service = read_service(&ResourceAttributes::new(KIND.name, bare.name(), &on, bare.place()))?;
+    let service =
+        read_service(&ResourceAttributes::new(KIND.name, bare.name(), &build_bare_attributes(), bare.place()))?;
     Ok(Arc::new(ServiceResource { is_bare: true, ..service }))
+}
+
+pub fn build_bare_attributes() -> PlainValue {
+    PlainValue::from_iter([("running", PlainValue::Bool(true)), ("enabled", PlainValue::Bool(true))])
 }
 
 fn read_service(from: &ResourceAttributes<'_>) -> Result<ServiceResource, Problem> {

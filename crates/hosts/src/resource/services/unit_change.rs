@@ -132,6 +132,12 @@ fn move_boot_links(change: &mut ResourceChange, unit: &str, text: &TextDiff, fac
         false => format!("systemctl enable -q -- {}\n", shell::quote(unit)),
     };
 
+    // An earlier operation may have disabled the unit.
+    let tests = Vec::from_iter(before.iter().map(|link| format!("[ -L {} ]", shell::quote(link))));
+    if !tests.is_empty() {
+        script = format!("if {}; then\n{script}fi\n", tests.join(" || "));
+    }
+
     change.action.surround("", &script);
     change.undo.states.extend((&before ^ &after).into_iter().map(NodeState::Entry));
     change.remarks.push(("at boot", format!("the links of {unit} follow its new [Install] section")));

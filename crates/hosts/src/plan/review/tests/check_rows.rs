@@ -170,6 +170,12 @@ const ROWS: &[CheckRow] = &[
             .change("service", None, &[("load", "loaded")])
             .remember(&format!("applied\tr1 - {earlier} service shop\tmade\n"))
     }),
+    (Rule::OnceBareService, "would no longer be started and enabled", |fires| {
+        let bare = digest_attributes(&crate::resource::services::service::build_bare_attributes());
+        ReviewCase::new(&format!("service('shop', restart_on = []{})", choose(fires, "", ", enabled = True")))
+            .change("service", None, &[("load", "loaded"), ("active", "active"), ("enabled", "enabled")])
+            .remember(&format!("applied\tr1 - {bare} service shop\tmade\nenabled\tshop.service\tmade\n"))
+    }),
     (Rule::ReadableSecret, "has a secret in /srv/a, which all users can read", |fires| {
         let mode = choose(fires, "", "\n    mode: '0644'");
         ReviewCase::with_data(&format!("modules: [resources]\nresources:\n  file /srv/a:\n    content: SECRET{mode}\n"))
