@@ -70,7 +70,9 @@ def when(is_wanted: bool, resources: Resources) -> Resources:
 
 
 def format_unit(service: str, target: str = "multi-user", description: str = "a") -> dict[str, object]:
-    return {"content": f"[Unit]\nDescription={description}\n[Service]\n{service}\n[Install]\nWantedBy={target}.target\n"}
+    return {
+        "content": f"[Unit]\nDescription={description}\n[Service]\n{service}\n[Install]\nWantedBy={target}.target\n"
+    }
 
 
 def build_archive(version: str) -> bytes:
@@ -133,7 +135,10 @@ def workers(o: SimpleNamespace) -> Resources:
     template = format_unit(f"EnvironmentFile={variables}\nExecStart=/bin/sleep {o.seconds}", o.target)
     instance = RUNNING | {"restart_on": [f"file {variables}"]}
     services = {f"service {o.name}@{name}": instance for name in o.instances.split("+") if name}
-    return {f"file {variables}": {"content": f"GREETING={o.greeting}\n"}, f"unit {o.name}@.service": template} | services
+    return {
+        f"file {variables}": {"content": f"GREETING={o.greeting}\n"},
+        f"unit {o.name}@.service": template,
+    } | services
 
 
 @job(
@@ -170,13 +175,16 @@ def older_server(o: SimpleNamespace) -> Resources:
     edits = {f"setting {path}: [main] {key}": {"value": value} for key, value in values.items() if value != "none"}
     drop_in = {f"unit {o.tag}.service.d/{o.name}.conf": {"content": f"[Service]\nLimitNOFILE={o.limit}\n"}}
     triggers = {"restart_on": list(edits)[:1] if o.trigger == "edit" else [f"file {path}"]}
-    return edits | when(o.limit != "none", drop_in) | {f"service {o.tag}": {"running": True} | when(bool(edits), triggers)}
+    return (
+        edits | when(o.limit != "none", drop_in) | {f"service {o.tag}": {"running": True} | when(bool(edits), triggers)}
+    )
 
 
 @job(
     {"state": ("on", "bare"), "was": ("stopped", "running")},
     setup=r"""for unit in TAG-stopped TAG-running; do
-    printf '%s\n' [Service] 'ExecStart=/bin/sleep 9000000' [Install] WantedBy=multi-user.target >/etc/systemd/system/$unit.service
+    printf '%s\n' [Service] 'ExecStart=/bin/sleep 9000000' [Install] WantedBy=multi-user.target \
+        >/etc/systemd/system/$unit.service
 done
 systemctl start TAG-running""",
     weight=2,
@@ -266,7 +274,9 @@ def edits(o: SimpleNamespace) -> Resources:
     )
 
 
-@job({"users": ("dana+emil", "dana", "fern")}, setup="echo '# limits' >/etc/security/TAG.conf", can_leave=False, weight=1)
+@job(
+    {"users": ("dana+emil", "dana", "fern")}, setup="echo '# limits' >/etc/security/TAG.conf", can_leave=False, weight=1
+)
 def login_line(o: SimpleNamespace) -> Resources:
     """A line in a file that decides about logins. A prune leaves such a line, as it does those of sshd."""
     return {f"line /etc/security/{o.tag}.conf": {"line": f"AllowUsers {o.users.replace('+', ' ')}"}}
@@ -293,7 +303,10 @@ def cron(o: SimpleNamespace) -> Resources:
 def command(o: SimpleNamespace) -> Resources:
     """A command that makes data from a file, and the kinds that only look at the result."""
     source, result = f"/etc/{o.name}", f"/srv/{o.name}"
-    checks = {f"wait for {o.name}": {"path": result, "needs": [f"command copy {o.name}"]}, f"health_check {o.name}": {"path": source}}
+    checks = {
+        f"wait for {o.name}": {"path": result, "needs": [f"command copy {o.name}"]},
+        f"health_check {o.name}": {"path": source},
+    }
     checks[f"in_force {o.name}"] = {"read": f"printf 'text\\t%s\\n' \"$(cat {result})\"", "values": {"text": o.text}}
     copy = {"run": f"cat {source} | cat >{result}", "triggered_by": [f"file {source}"]}
     return {f"file {source}": {"content": o.text}, f"command copy {o.name}": copy} | when(o.checks == "yes", checks)

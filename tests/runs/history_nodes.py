@@ -151,7 +151,7 @@ def compare_nodes(suil: Path, placed: list[PlacedHistory], planted_fault: str = 
 
 
 def try_histories(suil: Path, histories: list[History]) -> dict[History, Outcome]:
-    """A failed apply spoils the node for all of its histories, so the others begin again without the one that it names."""
+    """A failed apply spoils the node for all of its histories. They begin again without the one that it names."""
     placed = [PlacedHistory(history, number) for number, history in enumerate(histories)]
     if not placed:
         return {}

@@ -1,7 +1,7 @@
 """A history: the versions that the data of one job goes through.
 
-Its text is `JOB | STEP | STEP…`. A step is `add`, `delete`, or changes such as `text=two name=b`. The job begins with its
-defaults, and keeps its options while it is deleted.
+Its text is `JOB | STEP | STEP…`. A step is `add`, `delete`, or changes such as `text=two name=b`. The job begins with
+its defaults, and keeps its options while it is deleted.
 """
 
 import random
@@ -91,7 +91,9 @@ def generate_history(seed: int) -> History:
     chance = random.Random(seed)
     [job] = chance.choices(list(JOBS.values()), [job.weight for job in JOBS.values()])
     choice = {"name": NAMES[0]} | {option: chance.choice(values) for option, values in job.options.items()}
-    steps = [" ".join(f"{key}={choice[key]}" for key, values in job.options.items() if choice[key] != values[0]) or "add"]
+    steps = [
+        " ".join(f"{key}={choice[key]}" for key, values in job.options.items() if choice[key] != values[0]) or "add"
+    ]
 
     for _ in range(chance.randint(1, MOST_STEPS - 1)):
         [action] = chance.choices(["change", "rename", "delete"], [7, 1, 2 * job.can_leave])

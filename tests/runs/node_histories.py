@@ -1,7 +1,7 @@
 """Shows that a node which has lived through a history of data behaves like a new node with the last data.
 
-Each seed gives one history. `node_observer.py` compares both nodes at once, and again after a reboot. With `--shrink`, a wrong
-history is reduced to a line for `history_cases.txt`.
+Each seed gives one history. `node_observer.py` compares both nodes at once, and again after a reboot. With `--shrink`,
+a wrong history is reduced to a line for `history_cases.txt`.
 
 Needs root on Debian, and Python 3.11 or later. It borrows its nodes from `tests/fleet/fleet`.
 """
@@ -33,7 +33,9 @@ def share_nodes(histories: list[History]) -> list[list[History]]:
     """Spreads the histories evenly over pairs of nodes. A pair has at most one history of each exclusive job."""
     groups: list[list[History]] = [[] for _ in range(-(-len(histories) // HISTORIES_PER_NODE))]
     for history in sorted(dict.fromkeys(histories), key=lambda history: not history.job.is_exclusive):
-        free = [group for group in groups if not history.job.is_exclusive or all(history.job != one.job for one in group)]
+        free = [
+            group for group in groups if not history.job.is_exclusive or all(history.job != one.job for one in group)
+        ]
         if free:
             min(free, key=len).append(history)
         else:
@@ -49,7 +51,9 @@ def try_all(histories: list[History], args: argparse.Namespace) -> dict[History,
 
 def shrink(history: History, args: argparse.Namespace) -> History:
     while True:
-        wrong = [smaller for smaller, outcome in try_all(list(history.list_smaller()), args).items() if outcome.differences]
+        wrong = [
+            smaller for smaller, outcome in try_all(list(history.list_smaller()), args).items() if outcome.differences
+        ]
         if not wrong:
             return history
         history = min(wrong, key=lambda smaller: len(str(smaller)))
@@ -59,7 +63,10 @@ def check_planted_faults(suil: Path) -> bool:
     placed = [PlacedHistory(parse_history(text), number) for number, text in enumerate(PLANTED_HISTORIES)]
     outcomes = compare_nodes(suil, placed, PLANTED_FAULTS).values()
 
-    found = [any(text.startswith(start) for text in one.differences) for one, start in zip(outcomes, PLANTED_DIFFERENCES, strict=True)]
+    found = [
+        any(text.startswith(start) for text in one.differences)
+        for one, start in zip(outcomes, PLANTED_DIFFERENCES, strict=True)
+    ]
     print(f"node histories: {sum(found)} of {len(found)} planted faults were found")
     return all(found)
 
@@ -103,7 +110,8 @@ def main() -> None:
             print(f"    shrunk: {shrink(history, args)}", flush=True)
 
     announced = sum(outcome.is_announced for outcome in different.values())
-    print(f"node histories: {len(outcomes) - len(different)} of {len(outcomes)} end equal, {announced} differ as announced")
+    equal = len(outcomes) - len(different)
+    print(f"node histories: {equal} of {len(outcomes)} end equal, {announced} differ as announced")
     is_passed = outcomes and announced == len(different) <= len(outcomes) // HISTORIES_PER_EXCEPTION
     raise SystemExit(0 if is_passed else 1)
 

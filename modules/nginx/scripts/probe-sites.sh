@@ -182,7 +182,7 @@ printf '%s\n' "$probes" | {
             *) continue ;;
         esac
         count=$((count + 1))
-        [ $((count % 8)) != 0 ] && [ -z "${health_only:-}" ] || wait
+        if [ $((count % 8)) = 0 ] || [ -n "${health_only:-}" ]; then wait; fi
     done
     wait
 }

@@ -82,7 +82,7 @@ list_backends() {
             backend) probe_upstreams "backend $first" '' "$second" "$third" & ;;
         esac
         count=$((count + 1))
-        [ $((count % 8)) != 0 ] && [ -z "${health_only:-}" ] || wait
+        if [ $((count % 8)) = 0 ] || [ -n "${health_only:-}" ]; then wait; fi
     done
     wait
 }

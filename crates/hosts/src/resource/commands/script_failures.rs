@@ -3,7 +3,7 @@
 //! Debian 12's sh has no `pipefail`, and that option would also take `grep` without a match for a failure. So each such command gets a
 //! check around it, on its own line. Conditions stay as they are, with the functions that they call, and so does a script that cannot be parsed.
 
-use suil_base::core::shell;
+use suil_base::core::{OrderBy, shell};
 use tree_sitter::{Node, Parser, Tree};
 
 /// A command in a pipe runs in a process of its own, so it tells the script by a signal that does no harm once the script has ended.
@@ -224,7 +224,7 @@ impl<'a> CheckedScript<'a> {
         }
     }
 
-    /// Whoever discards the errors of a substitution expects that it may find nothing.
+    /// A substitution that discards its errors is expected to find nothing at times.
     fn is_checked_substitution(&self, node: Node<'_>) -> bool {
         let text = self.read(node);
         node.kind() == "command_substitution" && text.starts_with("$(") && !text.contains("/dev/null")
@@ -315,7 +315,7 @@ impl<'a> CheckedScript<'a> {
         if self.insertions.is_empty() {
             return self.code.to_owned();
         }
-        self.insertions.sort_by_key(|(position, _)| *position);
+        self.insertions.order_by_key(|(position, _)| *position);
 
         let (mut checked, mut copied) = (FUNCTIONS.to_owned(), 0);
         for (position, text) in &self.insertions {

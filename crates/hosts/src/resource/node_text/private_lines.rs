@@ -89,7 +89,7 @@ pub fn list_wanted_lines(resource: &dyn Resource, facts: &Facts) -> BTreeSet<Str
     known.flat_map(|text| String::from_utf8_lossy(&text).lines().map(str::to_owned).collect::<Vec<_>>()).collect()
 }
 
-/// The lines that a file, a unit or an edit writes. Those of a whole file are in their order.
+/// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
 pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
     match resource.hashed_contents().first().filter(|_| resource.as_edit().is_none()) {
         Some(content) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),
