@@ -3,7 +3,7 @@ before: |
 resources:
   - {kind: link, name: ROOT/f, target: a}
 plan: [link ROOT/f to a]
-fails: [not empty]
+fails: [is not a symlink]
 after: |
   [ ! -L f ]
   [ -e f/.a ]
