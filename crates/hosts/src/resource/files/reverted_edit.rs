@@ -45,6 +45,13 @@ fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
     align(&lines, &split(new), false).into_iter().filter_map(|(range, _)| lines.get(range)).flatten().copied().collect()
 }
 
+/// The position of a single added line that has changed places with the line above it. An alignment may take either for the moved one.
+fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Option<usize> {
+    let [above, line] = then.get(added.start.checked_sub(1)?..added.end)? else { return None };
+    let position = now.iter().position(|one| one == line)?;
+    now.get(position..)?.contains(above).then_some(position)
+}
+
 impl RevertedEdit {
     /// Returns `None` if the edit does not fit the earlier text.
     pub fn new(edit: Arc<dyn Resource>, before: &[u8], removes_empty_file: bool) -> Option<RevertedEdit> {
@@ -85,7 +92,8 @@ impl RevertedEdit {
         };
 
         for (old, new) in align(&before, &after, false).into_iter().rev() {
-            let mut added = new.clone().map(locate).collect::<Option<Vec<usize>>>()?;
+            let swapped = || find_swapped_line(&after, &lines, &new).filter(|_| old.is_empty()).map(|at| vec![at]);
+            let mut added = new.clone().map(locate).collect::<Option<Vec<usize>>>().or_else(swapped)?;
             let start = match added.first() {
                 Some(first) => *first,
                 None => (0..new.start).rev().find_map(locate).map_or(0, |above| above + 1),
