@@ -8,6 +8,7 @@ use suil_hosts::plan::saved_plan::SavedPlan;
 /// Their digests are of scripts and secrets in a form that suil no longer has.
 const FIRST_PLANS: [&[u8]; 2] =
     [include_bytes!("released_plans/1bbea95.tar.gz"), include_bytes!("released_plans/aeb2717.tar.gz")];
+/// It has a module of its own, because any change to a stock module makes the plans with that module stale.
 const VALID_PLAN: &[u8] = include_bytes!("released_plans/45463ad7.tar.gz");
 /// That release would have given a private file the mode 0644.
 const OPENING_PLAN: &[u8] = include_bytes!("released_plans/45463ad7-private-file.tar.gz");

@@ -224,7 +224,7 @@ fn the_rule_that_gives_the_login_user_root_stays_until_another_does() {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn a_deleted_admin_loses_sudo_at_once_and_the_account_with_a_prune() {
+fn a_deleted_admin_loses_the_groups_at_once_and_the_account_with_a_prune() {
     let workspace = FleetWorkspace::new(&[NODE]);
     let read_groups = || run_on_node(NODE, "id -Gn dora; id -Gn deploy");
     workspace.apply_users(
@@ -236,7 +236,7 @@ fn a_deleted_admin_loses_sudo_at_once_and_the_account_with_a_prune() {
 
     let removal = workspace.apply_users(NODE, "", 0);
     assert_has(&run_on_node(NODE, "sudo -l -U dora"), &["not allowed"]);
-    assert_eq!(read_groups(), groups.replace("dora adm sudo", "dora adm"));
+    assert_eq!(read_groups(), groups.replace("dora adm sudo", "dora"));
     assert_has(&removal.stderr, &["/etc/sudoers.d/deploy has left the data"]);
     assert_has(&workspace.apply(NODE, 0).stdout, &["nothing to do"]);
 

@@ -23,5 +23,5 @@ texts:
       [ "$(printf '%s\n' "$TEXT" | wc -l)" != 1 ] || printf '%s:x:4321:\n' "$TEXT" >>/etc/group
     holds: sed -i /:4321:/d /etc/group; is 4321 stat -c %g /srv/c/d
 in_the_way: {path: /srv/c/d}
-failure: {with: {name: /srv/c/e, owner: nobody-at-all}, state: ls /srv/c}
+failure: {before: break_tool chown, with: {name: /srv/c/e, owner: nobody}, state: ls /srv/c, after: rm /usr/local/sbin/chown}
 gone: "[ ! -e /srv/c/d ]"
