@@ -68,11 +68,16 @@ print_contradicting_sources() {
     done
 }
 
-# print_new_answers QUESTION SHA256…: names each question whose stored answer has another digest.
+# print_new_answers QUESTION SHA256…: names each question whose stored answer has another digest. SHA256 is `-` for a
+# password, which debconf does not keep.
 print_new_answers() {
     while [ $# -ge 2 ]; do
         obstacle_answer=$(NAME="Name: $1" awk '/^Name: / { is_own = $0 == ENVIRON["NAME"] } is_own && sub(/^Value: /, "")' /var/cache/debconf/config.dat)
-        [ "$(printf %s "$obstacle_answer" | sha256sum)" = "$2  -" ] || printf '%s\n' "$1 has had another answer"
+        if [ "$2" = - ]; then
+            printf '%s\n' "$1 may have had another password"
+        elif [ "$(printf %s "$obstacle_answer" | sha256sum)" != "$2  -" ]; then
+            printf '%s\n' "$1 has had another answer"
+        fi
         shift 2
     done
 }

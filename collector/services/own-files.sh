@@ -3,6 +3,7 @@
 
 # describe_services "FOLDER…" UNIT…: prints the properties of each unit, with an empty line after each. Then it prints
 # `Packaged=SOURCE PATH` for the files of these units, and for what any package has at or below the FOLDERS.
+# `StartSettings=UNIT NAME…` has the settings that a reload ignores.
 describe_services() {
     described_folders=$1
     shift
@@ -13,6 +14,9 @@ describe_services() {
             -p WorkingDirectory,ConfigurationDirectory -- "$@") || return
     fi
     printf '%s\n\n' "$described_units"
+    for described_unit; do
+        printf 'StartSettings=%s %s\n' "$described_unit" "$(list_start_settings "${described_unit%.service}" | tr '\n' ' ')"
+    done
 
     # No package has the units in /etc/systemd, so the search is often needless.
     described_files=$(printf '%s\n' "$described_units" | sed -nE 's,^(Fragment|Source)Path=(/usr)?(/lib/.*|/etc/(rc.d/)?init.d/.*),\3,p')
@@ -23,6 +27,22 @@ describe_services() {
             for (at = split(ENVIRON["UNITS"], words, "\n"); at > 0; at--) is_unit[words[at]] = is_unit["/usr" words[at]] = 1
         }
         split($2, names, "/") && ("/" names[2] "/" names[3] in is_folder || $2 in is_unit) { print "Packaged=" $0 }'
+}
+
+# list_start_settings SERVICE: prints the settings that the program reads only at its start, according to its manual. `*` stands for
+# all or nearly all of them. The reload of such a program succeeds all the same.
+list_start_settings() {
+    case $1 in
+    dnsmasq | dnsmasq@* | docker) echo '*' ;;
+    mosquitto) echo bind_address listener port protocol user ;;
+    postfix | postfix@*) echo inet_interfaces inet_protocols ;;
+    postgresql | postgresql@*)
+        for start_server in /usr/lib/postgresql/*/bin/postgres; do
+            [ ! -x "$start_server" ] || "$start_server" --describe-config | awk '$2 == "postmaster" { print tolower($1) }'
+        done
+        ;;
+    unbound) echo interface port ;;
+    esac
 }
 
 describe_openrc_service() {

@@ -64,6 +64,60 @@ fn a_change_that_only_a_restart_would_put_in_force_needs_a_line() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_setting_that_a_reload_ignores_needs_a_line() {
+    let story = NodeStory::start();
+    let declare = |text: &str, service: &str| {
+        let file = format!("file /etc/postgresql/15/main/conf.d/own.conf: {{content: \"{text}\"}}");
+        story.declare_resources(1, &["package postgresql:", &file, &format!("service postgresql: {{{service}}}")])
+    };
+    let has_value = |name: &str, value: &str| {
+        story.check(&format!("cd /; soon sh -c 'runuser -u postgres -- psql -Atc \"show {name}\" | grep -x {value}'"));
+    };
+
+    story.declare_resources(1, &["package postgresql:", "service postgresql:"]).apply(&[]);
+    declare("work_mem = 9MB", "").apply(&["reload postgresql"]);
+    has_value("work_mem", "9MB");
+
+    let text = r"work_mem = 9MB\nmax_connections=42";
+    declare(text, "").run("apply --confirm", 1, &["only a restart of `postgresql`"]);
+    declare(text, "running: yes, enabled: yes, restart_on: [file /etc/postgresql/15/main/conf.d/own.conf]").apply(&[]);
+    has_value("max_connections", "42");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_run_of_one_module_reloads_the_service_of_another() {
+    let story = NodeStory::start();
+    let declare = |answer: &str| {
+        story.declare(&format!(
+            "modules: [nginx, resources]\nresources:\n  \
+             file /etc/nginx/conf.d/a.conf: {{content: 'server {{ listen 8081; return 200 {answer}; }}'}}\n"
+        ))
+    };
+
+    declare("one").apply(&[]);
+    declare("two").run("apply --confirm --module resources", 0, &["reload nginx"]);
+    story.check("is two curl -s http://127.0.0.1:8081/");
+
+    declare("two three").run("apply --confirm --module resources", 1, &["refuses the configuration"]);
+    story.check("is two curl -s http://127.0.0.1:8081/; nginx -t");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_plan_says_when_a_drop_in_and_a_new_timer_take_effect() {
+    let story = NodeStory::start();
+    story.check(&format!("{OLDER_SERVICE}; systemctl start db"));
+    let drop_in = r#"unit db.service.d/limit.conf: {content: "[Service]\nLimitNOFILE=4711"}"#;
+    let timer = "timer feed: {command: 'true', every: 1h}";
+
+    story.declare_resources(1, &[drop_in, timer]).run("plan", 0, &["with `service db:` in the data", "at once"]);
+    story.declare_resources(1, &[drop_in, "service db:"]).apply(&["restart db", "!in the data"]);
+    story.check("grep 4711 /proc/$(systemctl show --value -p MainPID db)/limits");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_broken_file_of_a_service_is_checked_before_the_reload() {
     let story = NodeStory::start();
     let declare = |text: &str| {

@@ -104,4 +104,9 @@ fn a_new_answer_for_a_package_that_was_set_up_before_is_refused() {
 
     declare("ensure: purged").apply(&[]);
     declare(&answer("two")).apply(&[]);
+
+    let entries = ["package fleet-app: {debconf: {fleet-app/key password: !TEXT '{vars.pw}'}}"];
+    declare("ensure: purged").apply(&[]);
+    story.declare_resources(1, &entries).apply(&[]);
+    story.declare_resources(2, &entries).run("plan", 1, &["fleet-app/key may have had another password"]);
 }

@@ -6,9 +6,11 @@ use crate::module::is_stock_place;
 use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::node_memory::RememberedTrigger;
 use crate::resource::services::service::{self, UnitState, find_template};
-use crate::resource::services::service_files::{ChangedPath, ServiceFiles, find_top_entry};
+use crate::resource::services::service_files::{ChangedPath, ServiceFiles, find_top_entry, list_changed_settings};
 use crate::resource::services::{unit::find_unit_of_path, unit_change};
-use crate::resource::{Effect, Facts, OperationVerb, RemovalTurn, Resource, ResourceId, ServiceStep, TriggerAction};
+use crate::resource::{
+    Effect, Facts, OperationVerb, RemovalTurn, Resource, ResourceId, ServiceStep, TriggerAction, build_resource,
+};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue};
@@ -22,6 +24,8 @@ const RESTARTED_SUFFIXES: [&str; 3] = [".service", ".socket", ".path"];
 pub struct ImpliedTriggers {
     pub triggers: Vec<RememberedTrigger>,
     pub unsettled: Vec<UnsettledRestart>,
+    /// The triggered services that only modules outside the run declare.
+    pub services: Vec<Arc<dyn Resource>>,
 }
 
 /// A change that only a restart would put in force, although the data does not say that the service may restart.
@@ -56,12 +60,29 @@ struct DeclaredService<'a> {
     declarations: Vec<&'a Arc<dyn Resource>>,
     /// Its own operations.
     operations: Vec<&'a Operation>,
+    /// False if only modules outside the run declare it.
+    is_selected: bool,
+}
+
+pub fn is_service(resource: &dyn Resource) -> bool {
+    resource.kind() == service::KIND.name
+}
+
+/// True if the plan changes a path that may belong to a service.
+pub fn may_concern_services(plan: &NodePlan) -> bool {
+    plan.operations.iter().any(|operation| Cause::find(operation).is_some())
 }
 
 impl<'a> TriggerSearch<'a> {
-    pub fn new(desired: &'a DesiredState, plan: &'a NodePlan, facts: &'a Facts) -> TriggerSearch<'a> {
+    /// `unselected` has the services of the modules outside the run.
+    pub fn new(
+        desired: &'a DesiredState,
+        unselected: &'a [Arc<dyn Resource>],
+        plan: &'a NodePlan,
+        facts: &'a Facts,
+    ) -> TriggerSearch<'a> {
         let causes: Vec<Cause<'a>> = plan.operations.iter().filter_map(Cause::find).collect();
-        let services = if causes.is_empty() { Vec::new() } else { list_services(desired, plan, facts) };
+        let services = if causes.is_empty() { Vec::new() } else { list_services(desired, unselected, plan, facts) };
         TriggerSearch { desired, facts, causes, services }
     }
 
@@ -79,9 +100,21 @@ impl<'a> TriggerSearch<'a> {
         let mut implied = ImpliedTriggers::default();
 
         for service in &self.services {
+            let earlier_count = implied.triggers.len();
+            if !service.is_selected {
+                implied.triggers.extend(self.list_named_triggers(service));
+            }
+
             for cause in self.causes.iter().filter(|cause| service.may_miss(cause)) {
                 let Some(action) = self.find_action(service, cause, files) else { continue };
-                let runs_once = self.runs_once(service);
+                let is_ignored = action == TriggerAction::Reload
+                    && files.ignores_on_reload(&service.unit, &cause.changed)
+                    && !service.has_user_list()
+                    && !service.declines("restart_on");
+                let action = if is_ignored { TriggerAction::Restart } else { action };
+
+                // A unit that can reload is no job, even if it only stands for other units.
+                let runs_once = !is_ignored && self.runs_once(service);
                 let is_of_unit = cause.unit.is_some() || files.is_named_by_unit(&service.unit, &cause.changed);
 
                 let is_allowed = match action {
@@ -111,8 +144,21 @@ impl<'a> TriggerSearch<'a> {
                     });
                 }
             }
+
+            if !service.is_selected && implied.triggers.len() > earlier_count {
+                implied.services.extend(service.build_without_states());
+            }
         }
         implied
+    }
+
+    fn list_named_triggers(&self, service: &DeclaredService<'_>) -> Vec<RememberedTrigger> {
+        let named = service.declarations.iter().flat_map(|declaration| declaration.triggers());
+        let fired = named.filter(|trigger| self.causes.iter().any(|cause| *cause.id == trigger.on));
+        let target = || service.id.clone();
+        fired
+            .map(|one| RememberedTrigger { cause: one.on, action: one.action, target: target(), final_reason: None })
+            .collect()
     }
 
     fn find_action(
@@ -180,14 +226,15 @@ impl<'a> Cause<'a> {
         let [path] = <[String; 1]>::try_from(id.footprint().paths).ok()?;
         let is_tree = change.brings.iter().any(|effect| matches!(effect, Effect::Filled(_) | Effect::Replaced(_)));
         let changed = if is_tree || !change.replaces.is_empty() {
-            ChangedPath { path, is_tree }
+            let settings = change.diff.text.as_ref().map(list_changed_settings).unwrap_or_default();
+            ChangedPath { path, is_tree, settings }
         } else if change.verb == OperationVerb::Remove {
             // A folder loses paths, or is removed with them.
             let is_folder = id.has_removal_turn(RemovalTurn::Folders);
             if is_folder && operation.module == PRUNE_MODULE {
                 return None;
             }
-            ChangedPath { path: if is_folder { format!("{path}/*") } else { path }, is_tree: false }
+            ChangedPath::new(if is_folder { format!("{path}/*") } else { path })
         } else {
             return None;
         };
@@ -196,17 +243,25 @@ impl<'a> Cause<'a> {
 }
 
 /// The declared services that run now, have failed, or may run after the plan.
-fn list_services<'a>(desired: &'a DesiredState, plan: &'a NodePlan, facts: &Facts) -> Vec<DeclaredService<'a>> {
+fn list_services<'a>(
+    desired: &'a DesiredState,
+    unselected: &'a [Arc<dyn Resource>],
+    plan: &'a NodePlan,
+    facts: &Facts,
+) -> Vec<DeclaredService<'a>> {
+    let selected = desired.resources().filter(|resource| is_service(&***resource));
+    let all = selected.map(|resource| (resource, true)).chain(unselected.iter().map(|resource| (resource, false)));
+
     let mut services: BTreeMap<ResourceId, DeclaredService<'a>> = BTreeMap::new();
-    for resource in desired.resources().filter(|resource| resource.kind() == service::KIND.name) {
+    for (resource, is_selected) in all {
         let (id, unit) = (resource.id(), service::add_suffix(resource.name()));
         let Ok(state) = UnitState::read(facts, &unit) else { continue };
 
         let running = resource.wanted().get("running").and_then(PlainValue::as_bool);
         let may_run = running.unwrap_or(state.is_up() || state.active == "failed" || state.load == "not-found");
-        if may_run && RESTARTED_SUFFIXES.iter().any(|suffix| unit.ends_with(suffix)) {
-            let service =
-                DeclaredService { id: id.clone(), unit, state, declarations: Vec::new(), operations: Vec::new() };
+        if may_run && (is_selected || state.is_up()) && RESTARTED_SUFFIXES.iter().any(|suffix| unit.ends_with(suffix)) {
+            let (declarations, operations) = (Vec::new(), Vec::new());
+            let service = DeclaredService { id: id.clone(), unit, state, declarations, operations, is_selected };
             services.entry(id).or_insert(service).declarations.push(resource);
         }
     }
@@ -250,6 +305,14 @@ impl DeclaredService<'_> {
     /// With a list of the user, the other files of a package are taken to be of no concern to the service.
     fn has_user_list(&self) -> bool {
         self.names_triggers() || self.declines("reload_on")
+    }
+
+    /// A run for other modules restarts the service with its usual checks, and changes nothing else about it.
+    fn build_without_states(&self) -> Option<Arc<dyn Resource>> {
+        let find =
+            |key| Some((key, self.declarations.iter().find_map(|one| one.declaration().attributes.get(key))?.clone()));
+        let checks = PlainValue::from_iter(["check", "ready", "watch_time"].into_iter().filter_map(find));
+        build_resource(service::KIND.name, self.id.name(), &checks, None, None).ok()
     }
 
     fn find_place(&self) -> Option<Place> {

@@ -9,7 +9,7 @@ use super::{NodePlan, Operation, module_input::ModuleInput};
 use crate::module::is_stock_place;
 use crate::resource::files::tree_places::list_tree_places;
 use crate::resource::node_memory::name_subject;
-use crate::resource::services::unit_change::complete_unit_change;
+use crate::resource::services::unit_change::{complete_unit_change, note_undeclared_service};
 use crate::resource::{
     Facts, OperationVerb, PackageTool, PlannedChange, PlannedEffects, Resource, ResourceChange, ResourceId, UndoLimit,
     complete_undo, find_coming_packages, plan_changes, sort_resources,
@@ -83,9 +83,16 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
             });
         }
     }
+    let is_declared = |id: &ResourceId| {
+        let mut resources = inputs.iter().flat_map(|input| input.resources.iter().chain(&input.triggering));
+        resources.any(|resource| resource.kind() == id.kind() && resource.id() == *id)
+    };
     for step in &mut steps {
         let is_of_stock_module = step.resource.as_ref().and_then(|one| one.place()).is_some_and(is_stock_place);
         complete_unit_change(&mut step.change, is_of_stock_module, facts);
+        if !is_of_stock_module {
+            note_undeclared_service(&mut step.change, is_declared, facts);
+        }
     }
     add_triggered_steps(inputs, facts, &mut steps);
     steps.order_by_key(|step| step.turn);

@@ -60,8 +60,8 @@ rules! {
     GarbledSecret: Refuse;
     /// Only a restart would put a changed file in force, and the data does not say whether the service may restart.
     UnsettledRestart: Refuse;
-    /// A service that suil has enabled for its bare name gets an attribute, but none that says whether it runs.
-    OnceBareService: Refuse;
+    /// A service that is new, or was enabled for its bare name, has attributes, but none that says whether it runs.
+    StatelessService: Refuse;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.

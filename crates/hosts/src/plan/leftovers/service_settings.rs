@@ -90,7 +90,7 @@ impl Leftovers {
             .found
             .iter()
             .filter(|one| matches!(one.rank.0, RemovalTurn::Units | RemovalTurn::Files | RemovalTurn::Links));
-        let with_path = |id: &ResourceId| Some((id.clone(), ChangedPath { path: find_only_path(id)?, is_tree: false }));
+        let with_path = |id: &ResourceId| Some((id.clone(), ChangedPath::new(find_only_path(id)?)));
         files.map(|leftover| &leftover.id).chain(edits).filter_map(with_path).collect()
     }
 
@@ -123,6 +123,9 @@ impl Leftovers {
                         unit.ends_with(".service").then_some(TriggerAction::Restart)
                     }
                     Some(_) => None,
+                    None if files.ignores_on_reload(&unit, changed) => {
+                        files.find_reaction(&unit, changed).and(Some(TriggerAction::Restart))
+                    }
                     None => files.find_reaction(&unit, changed),
                 };
                 let is_known = memory.list_triggers_of(cause).any(|known| known.target == service);

@@ -14,6 +14,7 @@ pub struct DebconfAnswers {
     pub selections: String,
     /// Each question that is no password, with the sha256 of its answer.
     pub public_answers: Vec<[String; 2]>,
+    pub password_questions: Vec<String>,
     /// A question with a secret answer whose type is not `password`. debconf stores those for all users to read.
     pub public_question: Option<String>,
 }
@@ -42,7 +43,9 @@ impl DebconfAnswers {
             if kind != "password" && from.secrets.has_item("debconf", key) {
                 answers.public_question = Some(question.to_owned());
             }
-            if kind != "password" {
+            if kind == "password" {
+                answers.password_questions.push(question.to_owned());
+            } else {
                 answers.public_answers.push([question.to_owned(), digest::sha256(answer.as_bytes())]);
             }
             answers.questions.push(question.to_owned());

@@ -169,10 +169,20 @@ impl PackageResource {
         let answers = self.answers.as_ref().filter(|_| self.is_wanted())?;
         let found = InstalledPackage::find(self.name(), facts).ok().filter(|found| found.tool == PackageTool::Apt)?;
 
-        let applied = NodeMemory::read(facts).find_note(&name_subject(self)).and_then(|note| note.declared.clone());
+        let applied = self.read_applied_digest(facts);
         let is_unchanged =
             [false, true].iter().any(|has_secret| applied == Some(digest_declaration(self, *has_secret, facts)));
         (!is_unchanged && matches!(found.state, PackageState::Installed | PackageState::Leftovers)).then_some(answers)
+    }
+
+    fn read_applied_digest(&self, facts: &Facts) -> Option<String> {
+        NodeMemory::read(facts).find_note(&name_subject(self))?.declared.clone()
+    }
+
+    /// debconf forgets passwords. But if a changed declaration has nothing except answers, then its answers have changed.
+    fn has_only_new_answers(&self, facts: &Facts) -> bool {
+        self.declaration().attributes.as_map().is_some_and(|attributes| attributes.len() == 1)
+            && self.read_applied_digest(facts).is_some()
     }
 }
 
@@ -239,13 +249,19 @@ impl Resource for PackageResource {
         let answers = self.find_late_answers(facts)?;
         let what =
             format!("package `{}` has been set up already, so a new password in `debconf` has no effect", self.name());
-        (answers.public_answers.len() < answers.questions.len())
+        (!answers.password_questions.is_empty() && !self.has_only_new_answers(facts))
             .then(|| Problem::warning(what).help("set it with the package's own tools"))
     }
 
     fn find_obstacle(&self, facts: &Facts) -> Option<Obstacle> {
-        let answers = self.find_late_answers(facts).filter(|answers| !answers.public_answers.is_empty())?;
-        let words = answers.public_answers.iter().flatten().map(String::as_str);
+        let answers = self.find_late_answers(facts)?;
+        let mut words = Vec::from_iter(answers.public_answers.iter().flatten().map(String::as_str));
+        if self.has_only_new_answers(facts) {
+            words.extend(answers.password_questions.iter().flat_map(|question| [question.as_str(), "-"]));
+        }
+        if words.is_empty() {
+            return None;
+        }
 
         let what = "its settings are on the node already, so a new answer in `debconf` would have no effect";
         let help = "take that answer out of `debconf`, and set it in the package's own files. Or apply once with `ensure: purged`, \

@@ -1,7 +1,7 @@
 //! The files that belong to a service, according to its unit and to the package that has brought the unit.
 
-use crate::resource::TriggerAction;
 use crate::resource::files::path::{is_below, list_folders_above, parent_folder};
+use crate::resource::{TextDiff, TriggerAction};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::shell;
 
@@ -14,10 +14,25 @@ const SYSTEMD_FOLDER: &str = "/etc/systemd";
 const WATCHING_UNITS: [&str; 3] = ["cron.service", "crond.service", "cronie.service"];
 
 /// A file that gets another content or is removed, or a folder whose files are exchanged.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ChangedPath {
     pub path: String,
     pub is_tree: bool,
+    /// The first word of each line that comes or goes, as far as the plan shows the text.
+    pub settings: BTreeSet<String>,
+}
+
+impl ChangedPath {
+    pub fn new(path: String) -> ChangedPath {
+        ChangedPath { path, ..ChangedPath::default() }
+    }
+}
+
+/// The names of the settings whose lines differ.
+pub fn list_changed_settings(text: &TextDiff) -> BTreeSet<String> {
+    let [before, after] = [&text.before, &text.after].map(|text| BTreeSet::from_iter(text.lines().map(str::trim)));
+    let names = before.symmetric_difference(&after).filter_map(|line| line.split([' ', '\t', '=', ':']).next());
+    names.map(str::to_lowercase).collect()
 }
 
 /// The answer of `describe_services` in `collector/services/own-files.sh`.
@@ -26,6 +41,8 @@ pub struct ServiceFiles {
     units: Vec<UnitFiles>,
     /// The source packages that have each path.
     packaged: BTreeMap<String, BTreeSet<String>>,
+    /// For each unit, the settings that its reload ignores. `*` stands for all.
+    start_settings: BTreeMap<String, BTreeSet<String>>,
 }
 
 #[derive(Default, Debug)]
@@ -64,6 +81,10 @@ impl ServiceFiles {
                     let path = path.trim_start_matches("/usr").to_owned();
                     files.packaged.entry(path).or_default().insert(source.to_owned());
                 }
+                Some(("StartSettings", value)) => {
+                    let mut words = value.split_whitespace().map(str::to_owned);
+                    files.start_settings.extend(words.next().map(|unit| (unit, words.collect())));
+                }
                 Some((property, value)) if !value.is_empty() => unit.add_property(property, value),
                 Some(_) => {}
                 None => files.units.push(std::mem::take(&mut unit)),
@@ -81,6 +102,11 @@ impl ServiceFiles {
 
         let is_setting = files.names_setting(&changed.path) || self.is_of_package(unit, files, &changed.path);
         is_setting.then_some(if files.can_reload { TriggerAction::Reload } else { TriggerAction::Restart })
+    }
+
+    /// True if a reload would succeed, but leave this change without effect.
+    pub fn ignores_on_reload(&self, unit: &str, changed: &ChangedPath) -> bool {
+        self.start_settings.get(unit).is_some_and(|names| names.contains("*") || !names.is_disjoint(&changed.settings))
     }
 
     /// True if the unit itself names the path.
@@ -145,7 +171,7 @@ impl UnitFiles {
     }
 
     /// True for what only a new process reads: its environment, its program, and the script that an interpreter runs.
-    fn starts_from(&self, ChangedPath { path, is_tree }: &ChangedPath) -> bool {
+    fn starts_from(&self, ChangedPath { path, is_tree, .. }: &ChangedPath) -> bool {
         let is_changed = |named: &str| named == path || *is_tree && is_below(named, path);
         if *is_tree && self.working_directory.iter().cloned().chain(self.list_arguments()).any(|one| is_changed(&one)) {
             return true;
@@ -224,7 +250,8 @@ mod tests {
             ("app", "/srv/app/", Some(Restart)),
             ("app", "/srv/other/", None),
         ] {
-            let changed = ChangedPath { path: path.trim_end_matches('/').to_owned(), is_tree: path.ends_with('/') };
+            let name = path.trim_end_matches('/').to_owned();
+            let changed = ChangedPath { is_tree: path.ends_with('/'), ..ChangedPath::new(name) };
             assert_eq!(files.find_reaction(&format!("{unit}.service"), &changed), reaction, "{unit}: {path}");
         }
     }

@@ -57,6 +57,8 @@ struct TimerResource {
     /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
     timer_file: Option<Arc<dyn Resource>>,
     schedule: ScheduleKind,
+    /// The words for a run that the start of the timer may cause.
+    first_run: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -112,12 +114,17 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         [false, true] => ScheduleKind::Boot,
         [false, false] => ScheduleKind::Calendar,
     };
+    let first_run = match from.line("on_boot")? {
+        Some(span) => Some(format!("at once, if the node has been up for {span}")),
+        None => (schedule == ScheduleKind::Interval).then(|| "at once".to_owned()),
+    };
     let secret_command = if present && from.secrets.has("command") { from.line("command")? } else { None };
     let variable =
         secret_command.map(|text| format!("SUIL_JOB=\"{}\"\n", text.replace('\\', "\\\\").replace('"', "\\\"")));
     let command_file = PrivateFile::build(from, &find_command_path(name), "root", variable)?;
 
-    Ok(Arc::new(TimerResource { common: from.common(name)?, command_file, parts, user, timer_file, schedule }))
+    let common = from.common(name)?;
+    Ok(Arc::new(TimerResource { common, command_file, parts, user, timer_file, schedule, first_run }))
 }
 
 fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
@@ -328,6 +335,7 @@ impl Resource for TimerResource {
                     // systemd would catch up on the times that have passed while the timer was off.
                     start.preparation =
                         shell::join(["rm", "-f", &format!("/var/lib/systemd/timers/stamp-{timer_name}")]) + "\n";
+                    start.remarks.extend(self.first_run.clone().map(|time| ("first run", time)));
                 }
 
                 match self.schedule {

@@ -1,8 +1,8 @@
 //! What a new text of a unit file means for the unit, beyond the reload of systemd.
 
-use super::service::{UnitState, find_template, is_template};
+use super::service::{UnitState, find_template, is_template, to_service_id};
 use super::unit::{self, find_unit_of_path};
-use crate::resource::{Facts, NodeState, OperationVerb, ResourceChange, TextDiff};
+use crate::resource::{Facts, NodeState, OperationVerb, ResourceChange, ResourceId, TextDiff};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
@@ -113,6 +113,18 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     let is_of_file = |known: &&String| **known == unit || find_template(known).as_ref() == Some(&unit);
     if !text.before.is_empty() {
         known_units.filter(is_of_file).for_each(|unit| move_boot_links(change, unit, &text, facts));
+    }
+}
+
+/// Says so if a running service keeps its old unit, because the data does not declare it.
+pub fn note_undeclared_service(change: &mut ResourceChange, is_declared: impl Fn(&ResourceId) -> bool, facts: &Facts) {
+    let [file] = change.replaces.as_slice() else { return };
+    let Some(unit) = find_unit_of_path(&file.path).filter(|unit| unit.ends_with(".service")) else { return };
+
+    let id = to_service_id(&unit);
+    let is_running = UnitState::read(facts, &unit).is_ok_and(|state| state.is_up() && !state.runs_once());
+    if is_running && change.verb != OperationVerb::Remove && needs_restart(change) && !is_declared(&id) {
+        change.remarks.push(("in force", format!("at the next start; with `{id}:` in the data, suil restarts it")));
     }
 }
 

@@ -100,7 +100,7 @@ async fn plan_node(runner: &HostRunner, pass: PlanningPass) -> Result<(PlannedNo
     planned_node.desired.implied_triggers = ImpliedTriggers::default();
     let mut plan = plan_from_facts(runner, &mut planned_node);
     if !runner.options.only_reads_facts {
-        planned_node.desired.implied_triggers = find_implied_triggers(&mut planned_node, &plan).await?;
+        planned_node.desired.implied_triggers = find_implied_triggers(runner, &mut planned_node, &plan).await?;
     }
     if !planned_node.desired.implied_triggers.triggers.is_empty() {
         plan = plan_from_facts(runner, &mut planned_node);

@@ -1,25 +1,53 @@
 //! Asks a node which services the changed files of its plan belong to.
 
+use super::find_leftovers::read_missing_facts;
 use crate::node::NodeSession;
-use crate::plan::implied_triggers::{ImpliedTriggers, TriggerSearch};
-use crate::plan::{NodePlan, ServiceFiles};
+use crate::plan::implied_triggers::{ImpliedTriggers, TriggerSearch, is_service, may_concern_services};
+use crate::plan::{DesiredState, ModuleFilter, NodePlan, Resource, ServiceFiles};
+use crate::run::HostRunner;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::Problem;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
 pub(crate) async fn find_implied_triggers(
-    PlannedNode { session, desired, facts, .. }: &mut PlannedNode,
+    runner: &HostRunner,
+    planned_node: &mut PlannedNode,
     plan: &NodePlan,
 ) -> Result<ImpliedTriggers, UnplannedNode> {
-    let search = TriggerSearch::new(desired, plan, facts);
+    let mut unselected = Vec::new();
+    if !runner.options.modules.is_empty() && may_concern_services(plan) {
+        unselected = list_unselected_services(runner, planned_node);
+    }
+
+    let PlannedNode { session, desired, facts, .. } = planned_node;
+    read_missing_facts(session, facts, unselected.iter().flat_map(|service| service.requests()).collect()).await?;
+
+    let search = TriggerSearch::new(desired, &unselected, plan, facts);
     let files = match search.build_script() {
         Some(script) => read_service_files(session, &script).await?,
         None => ServiceFiles::default(),
     };
     Ok(search.finish(&files))
+}
+
+/// A module with a mistake in its data does not stop a run of other modules, so its services are left out.
+fn list_unselected_services(runner: &HostRunner, planned_node: &PlannedNode) -> Vec<Arc<dyn Resource>> {
+    let (context, PlannedNode { entry, desired, .. }) = (&runner.context, planned_node);
+    let is_unselected =
+        |name: &&String| !runner.options.modules.contains(*name) && !context.modules.stays_with_ansible(name);
+
+    let mut services = Vec::new();
+    for name in entry.modules.iter().filter(is_unselected) {
+        let only = ModuleFilter::from([name.clone()]);
+        if let Ok(state) = DesiredState::evaluate(entry, &context.modules, &context.vault, &desired.ssh_user, &only) {
+            services.extend(state.resources().filter(|resource| is_service(&***resource)).cloned());
+        }
+    }
+    services
 }
 
 pub(super) async fn read_service_files(session: &mut NodeSession, script: &str) -> Result<ServiceFiles, UnplannedNode> {

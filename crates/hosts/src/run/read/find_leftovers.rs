@@ -211,7 +211,7 @@ async fn ask_about_packages(session: &mut NodeSession, script: &str) -> Result<S
     Ok(output.stdout)
 }
 
-async fn read_missing_facts(
+pub(super) async fn read_missing_facts(
     session: &mut NodeSession,
     facts: &mut Facts,
     mut requests: Vec<FactRequest>,

@@ -4,9 +4,12 @@ use super::takeovers::ask_for_consent;
 use crate::plan::implied_triggers::UnsettledRestart;
 use crate::plan::node_memory::{NodeMemory, digest_attributes, name_subject};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{Resource, ResourceId, ServiceStep, services::service};
+use crate::resource::services::service::{self, UnitState};
+use crate::resource::services::unit::{find_unit_of_path, find_unit_path};
+use crate::resource::services::unit_change::is_oneshot;
+use crate::resource::{Resource, ResourceId, ServiceStep};
 use crate::rules::Rule;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, Problem};
 
 const STATES: [&str; 3] = ["running", "enabled", "masked"];
@@ -44,27 +47,62 @@ fn format_reference(cause: &ResourceId) -> String {
     cause.find_edited_file().map_or(cause.to_string(), |path| format!("file {path}"))
 }
 
-/// A first attribute, such as `restart_on`, ends what the bare name has meant. A prune would then take the link for the boot.
-pub(super) fn check_once_bare_services(input: &ReviewInput<'_>) -> Vec<Concern> {
+/// Any attribute, such as `restart_on`, ends what the bare name means. A prune would then take the link for the boot, and a new unit
+/// would never start.
+pub(super) fn check_stateless_services(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
     let has_state = |service: &dyn Resource| STATES.iter().any(|key| service.wanted().get(key).is_some());
     let services = Vec::from_iter(input.desired.resources().filter(|one| one.kind() == service::KIND.name));
+    let decided = BTreeSet::from_iter(services.iter().filter(|one| has_state(one.as_ref())).map(|one| one.id()));
 
     let mut concerns = Vec::new();
-    for service in
-        services.iter().filter(|service| had_attributes(&memory, service.as_ref(), &service::build_bare_attributes()))
-    {
-        let boot_entry = ResourceId::new(service::BOOT_ENTRY, &service::add_suffix(service.name()));
-        let is_decided = services.iter().any(|other| other.id() == service.id() && has_state(other.as_ref()));
+    for service in services.iter().filter(|service| !decided.contains(&service.id())) {
+        let (id, unit) = (service.id(), service::add_suffix(service.name()));
+        let was_bare = had_attributes(&memory, service.as_ref(), &service::build_bare_attributes());
 
-        if !is_decided && memory.managed.contains(&boot_entry) {
-            let what = format!("with these attributes, `{}` would no longer be started and enabled", service.id());
-            let help = "add `running: yes` and `enabled: yes`, or `enabled: no` if you want that";
-            let problem = Problem { place: service.place(), ..Problem::new(what).help(help) };
-            concerns.push(Concern::new(Rule::OnceBareService, input.name_node(problem)));
-        }
+        let what = if was_bare && memory.managed.contains(&ResourceId::new(service::BOOT_ENTRY, &unit)) {
+            format!("with these attributes, `{id}` would no longer be started and enabled")
+        } else if !service.triggers().is_empty() && is_new_daemon(input, &unit) && !has_other_starter(input, &unit) {
+            format!("with these attributes, nothing would start the new `{id}`")
+        } else {
+            continue;
+        };
+        let help = "add `running: yes` and `enabled: yes`, or `enabled: no` if you want that";
+        let problem = Problem { place: service.place(), ..Problem::new(what).help(help) };
+        concerns.push(Concern::new(Rule::StatelessService, input.name_node(problem)));
     }
     concerns
+}
+
+/// True if the plan brings the unit file of a service that is meant to start at boot.
+fn is_new_daemon(input: &ReviewInput<'_>, unit: &str) -> bool {
+    let path = find_unit_path(unit);
+    let changes = input.plan.operations.iter().map(|operation| &operation.change);
+    let mut texts = changes.filter(|change| change.replaces.iter().any(|file| file.path == path));
+
+    UnitState::read(input.facts, unit).is_ok_and(|state| state.load == "not-found")
+        && texts.any(|change| {
+            change.diff.text.as_ref().is_some_and(|text| text.after.contains("WantedBy") && !is_oneshot(&text.after))
+        })
+}
+
+/// True if a socket, a timer, another unit or a command may start it.
+fn has_other_starter(input: &ReviewInput<'_>, unit: &str) -> bool {
+    let name = unit.trim_end_matches(".service");
+    let is_activator = |other: &String| other != unit && other.rsplit_once('.').is_some_and(|(stem, _)| stem == name);
+
+    input.desired.resources().any(|resource| {
+        let id = resource.id();
+        if id.is_program() {
+            let attributes = resource.declaration().attributes.to_json_line();
+            return attributes.contains("systemctl") && attributes.contains(name);
+        }
+
+        let names_unit = |(path, text): &(String, String)| {
+            find_unit_of_path(path).is_some_and(|other| other != unit) && text.contains(unit)
+        };
+        id.footprint().units.iter().any(is_activator) || resource.texts().iter().any(names_unit)
+    })
 }
 
 fn had_attributes(memory: &NodeMemory, service: &dyn Resource, attributes: &PlainValue) -> bool {

@@ -54,7 +54,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     left_behind::check_settings,
     missing_reloads::check_restarts,
     missing_reloads::check_bare_services,
-    missing_reloads::check_once_bare_services,
+    missing_reloads::check_stateless_services,
     readable_secrets::check_secrets,
     garbled_secrets::check_environment_files,
     garbled_secrets::check_cron_jobs,

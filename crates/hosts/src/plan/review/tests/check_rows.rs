@@ -160,7 +160,7 @@ const ROWS: &[CheckRow] = &[
             .change("service", None, &[("load", "loaded"), ("active", "active")])
             .edit(|case| {
                 let files = ServiceFiles::parse("Names=shop.service\nEnvironmentFiles=/etc/shop.conf\n\n");
-                let implied = TriggerSearch::new(&case.desired, &case.plan, &case.facts).finish(&files);
+                let implied = TriggerSearch::new(&case.desired, &[], &case.plan, &case.facts).finish(&files);
                 case.desired.implied_triggers = implied;
             })
     }),
@@ -170,11 +170,16 @@ const ROWS: &[CheckRow] = &[
             .change("service", None, &[("load", "loaded")])
             .remember(&format!("applied\tr1 - {earlier} service shop\tmade\n"))
     }),
-    (Rule::OnceBareService, "would no longer be started and enabled", |fires| {
+    (Rule::StatelessService, "would no longer be started and enabled", |fires| {
         let bare = digest_attributes(&crate::resource::services::service::build_bare_attributes());
         ReviewCase::new(&format!("service('shop', restart_on = []{})", choose(fires, "", ", enabled = True")))
             .change("service", None, &[("load", "loaded"), ("active", "active"), ("enabled", "enabled")])
             .remember(&format!("applied\tr1 - {bare} service shop\tmade\nenabled\tshop.service\tmade\n"))
+    }),
+    (Rule::StatelessService, "nothing would start the new `service shop`", |fires| {
+        let socket = choose(fires, "", "unit('shop.socket', content = '[Socket]\\nListenStream=80'),");
+        let unit = "unit('shop.service', content = '[Service]\\nExecStart=shop\\n[Install]\\nWantedBy=a.target')";
+        ReviewCase::new(&format!("{unit}, {socket} service('shop', restart_on = ['unit shop.service'])"))
     }),
     (Rule::ReadableSecret, "has a secret in /srv/a, which all users can read", |fires| {
         let mode = choose(fires, "", "\n    mode: '0644'");
