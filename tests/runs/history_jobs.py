@@ -294,6 +294,26 @@ def archive(o: SimpleNamespace) -> Resources:
     return {f"archive /opt/{o.name}": source | {"strip": int(o.strip), "owner": o.owner}}
 
 
+@job(
+    {"version": ONE_TWO, "greeting": ONE_TWO, "cleans": YES_NO},
+    # Earlier releases are data, and so is the note beside each of them.
+    data=("file /opt/NAME-app*", "file /opt/*-app/*-????????*"),
+    weight=2,
+)
+def deployment(o: SimpleNamespace) -> Resources:
+    """A service that runs from the current release."""
+    path = f"/opt/{o.name}-app"
+    lines = ["Type=notify", f"Environment=GREETING={o.greeting}", f"WorkingDirectory={path}/current"]
+    lines.append(f"ExecStart=/usr/bin/python3 -S /opt/server.py {o.port} built")
+    release = {"source": f"/opt/{o.name}-code", "version": o.version, "build": "cp version built"}
+    return (
+        {f"tree /opt/{o.name}-code": {"source": o.version}, f"directory {path}": {}, f"release {path}": release}
+        | {f"link {path}/current": {"release": path}, f"unit {o.name}.service": format_unit("\n".join(lines))}
+        | {f"service {o.name}": RUNNING | {"restart_on": [f"link {path}/current"]}}
+        | when(o.cleans == "yes", {f"old_releases {path}": {}})
+    )
+
+
 @job({"schedule": ("@yearly", "0+3+29+2+*"), "user": ("root", "nobody"), "text": ONE_TWO}, weight=2)
 def cron(o: SimpleNamespace) -> Resources:
     return {f"cron {o.name}": {"schedule": o.schedule.replace("+", " "), "user": o.user, "command": f"echo {o.text}"}}
