@@ -69,14 +69,16 @@ print_contradicting_sources() {
 }
 
 # print_new_answers QUESTION SHA256…: names each question whose stored answer has another digest. SHA256 is `-` for a
-# password, which debconf does not keep.
+# password, which debconf does not keep. Passwords come last, and are named only if no other answer explains the change.
 print_new_answers() {
+    obstacle_has_other=
     while [ $# -ge 2 ]; do
         obstacle_answer=$(NAME="Name: $1" awk '/^Name: / { is_own = $0 == ENVIRON["NAME"] } is_own && sub(/^Value: /, "")' /var/cache/debconf/config.dat)
         if [ "$2" = - ]; then
-            printf '%s\n' "$1 may have had another password"
+            [ -n "$obstacle_has_other" ] || printf '%s\n' "$1 may have had another password"
         elif [ "$(printf %s "$obstacle_answer" | sha256sum)" != "$2  -" ]; then
             printf '%s\n' "$1 has had another answer"
+            obstacle_has_other=yes
         fi
         shift 2
     done

@@ -86,6 +86,30 @@ fn a_setting_that_a_reload_ignores_needs_a_line() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_service_that_is_declared_later_catches_up_and_a_useless_reload_becomes_a_restart() {
+    let story = NodeStory::start();
+    let settings = r#"file /etc/dnsmasq.d/a.conf: {content: "port=5353\n"}"#;
+    let service = "service dnsmasq: {running: yes, enabled: yes, restart_on: [file /etc/dnsmasq.d/a.conf]}";
+
+    story.declare_resources(1, &["package dnsmasq:", settings]).apply(&[]);
+    story.declare_resources(1, &["package dnsmasq:", settings, "service dnsmasq:"]).run(
+        "plan",
+        1,
+        &["only a restart of `dnsmasq`"],
+    );
+    story.declare_resources(1, &["package dnsmasq:", settings, service]).apply(&["restart dnsmasq"]);
+    story.check("ss -Hltn 'sport = 5353' | grep .");
+
+    let more = r#"file /etc/dnsmasq.d/b.conf: {content: "log-facility=/var/log/dns.log\n"}"#;
+    let list_open_files = "ls -l /proc/$(pgrep -x dnsmasq)/fd";
+    story.declare_resources(1, &["package dnsmasq:", settings, more, service]).apply(&[]);
+    story.check(&format!("has dns.log {list_open_files}"));
+    story.declare_resources(1, &["package dnsmasq:", settings, service]).apply(&[]);
+    story.check(&format!("lacks dns.log {list_open_files}"));
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_run_of_one_module_reloads_the_service_of_another() {
     let story = NodeStory::start();
     let declare = |answer: &str| {
@@ -111,7 +135,7 @@ fn a_plan_says_when_a_drop_in_and_a_new_timer_take_effect() {
     let drop_in = r#"unit db.service.d/limit.conf: {content: "[Service]\nLimitNOFILE=4711"}"#;
     let timer = "timer feed: {command: 'true', every: 1h}";
 
-    story.declare_resources(1, &[drop_in, timer]).run("plan", 0, &["with `service db:` in the data", "at once"]);
+    story.declare_resources(1, &[drop_in, timer]).apply(&["with `service db:` in the data", "at once"]);
     story.declare_resources(1, &[drop_in, "service db:"]).apply(&["restart db", "!in the data"]);
     story.check("grep 4711 /proc/$(systemctl show --value -p MainPID db)/limits");
 }
@@ -125,7 +149,13 @@ fn a_broken_file_of_a_service_is_checked_before_the_reload() {
         story.declare_resources(1, &["service nginx:", &site, "file /etc/logrotate.d/nginx: {content: a}"])
     };
 
-    declare("return 200 one").apply(&[]);
+    let first = "file /etc/nginx/conf.d/a.conf: {content: 'server { listen 8081; return 200 one; }'}";
+    story.declare_resources(1, &[first]).apply(&[]);
+    story.check("systemctl start nginx");
+    story.declare_resources(1, &[&first.replace("one", "zero")]).apply(&["!reload"]);
+    declare("return 200 zero").apply(&["reload nginx"]);
+    story.check("is zero curl -s http://127.0.0.1:8081/");
+
     declare("return 200 two").apply(&["reload nginx"]);
     declare("retrun 200 three").run("apply --confirm", 1, &["refuses the configuration"]);
     story.check("is two curl -s http://127.0.0.1:8081/; nginx -t");

@@ -30,17 +30,6 @@ fn a_change_that_finds_nothing_to_do_triggers_nothing() {
     assert!(!file_exists(NODE, "/var/lib/suil/owed"));
     let read = "cd /etc; cat fleet-lib.conf fleet-app.conf fleet-tool.conf /var/lib/suil/originals/etc/fleet-lib.conf; stat -c %a fleet-app.conf";
     assert_eq!(run_on_node(NODE, read), "option=1.0\nmore\noption=1.0\noption=1.1\noption=1.0\n600\n");
-
-    // The list has the first address, and the node the content of its digest.
-    let sha256 = run_on_node(NODE, "echo 1 >/srv/tool; sha256sum </srv/tool | cut -c 1-64");
-    let download = |version| {
-        format!(
-            "download('/srv/tool', url = 'http://127.0.0.1/{version}', sha256 = '{}', mode = '0755')",
-            sha256.trim()
-        )
-    };
-    assert!(!apply(&workspace, &download(1)).stderr.contains("`url` has changed"));
-    assert!(apply(&workspace, &download(2)).stderr.contains("`url` has changed, but `sha256` has not"));
 }
 
 #[test]

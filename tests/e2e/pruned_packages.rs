@@ -223,10 +223,17 @@ fn debconf_gets_a_secret_that_appears_nowhere() {
     assert!(search.code() == Some(1) && !output.contains("CANARY"), "{output}");
 
     assert!(!node.apply(&[&declare("example.org"), "package ldap-utils: {}"], &[]).contains("no effect"));
-    node.apply(&[&declare("example.com"), "package ldap-utils: {}"], &["new answers in `debconf` have no effect"]);
+    let expect_refusal = || {
+        let refusal = node.try_apply(&[&declare("example.com"), "package ldap-utils: {}"]).expect(1).stderr;
+        assert!(
+            refusal.contains("slapd/domain has had another answer") && !refusal.contains("another password"),
+            "{refusal}"
+        );
+    };
+    expect_refusal();
 
     node.apply(&[], &["slapd"]);
-    node.apply(&[&declare("example.com")], &["still has its earlier settings, which may override `debconf`"]);
+    expect_refusal();
 }
 
 #[test]

@@ -232,6 +232,7 @@ impl DesiredState {
         let mut last_input = self.removal_triggers.to_input(facts);
         last_input.remembered.extend(self.implied_triggers.triggers.iter().cloned());
         last_input.triggering.extend(self.implied_triggers.services.iter().cloned());
+        last_input.owed.extend(self.implied_triggers.owed.clone());
         inputs.push(last_input);
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
         plan.earlier_names.clone_from(&self.earlier_names);

@@ -1,10 +1,14 @@
 //! The restarts and reloads that the data does not name. A service follows its unit, and the files that belong to it.
 
+mod missed_changes;
+
+pub use missed_changes::MissedChanges;
+
 use super::leftovers::PRUNE_MODULE;
 use super::{DesiredState, NodePlan, Operation};
 use crate::module::is_stock_place;
 use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
-use crate::resource::node_memory::RememberedTrigger;
+use crate::resource::node_memory::{PendingTrigger, RememberedTrigger};
 use crate::resource::services::service::{self, UnitState, find_template};
 use crate::resource::services::service_files::{ChangedPath, ServiceFiles, find_top_entry, list_changed_settings};
 use crate::resource::services::{unit::find_unit_of_path, unit_change};
@@ -24,7 +28,9 @@ const RESTARTED_SUFFIXES: [&str; 3] = [".service", ".socket", ".path"];
 pub struct ImpliedTriggers {
     pub triggers: Vec<RememberedTrigger>,
     pub unsettled: Vec<UnsettledRestart>,
-    /// The triggered services that only modules outside the run declare.
+    /// What newly declared services have missed, by their ids.
+    pub owed: BTreeMap<String, PendingTrigger>,
+    /// These services, and the triggered ones that only modules outside the run declare.
     pub services: Vec<Arc<dyn Resource>>,
 }
 
@@ -109,7 +115,7 @@ impl<'a> TriggerSearch<'a> {
                 let Some(action) = self.find_action(service, cause, files) else { continue };
                 let is_ignored = action == TriggerAction::Reload
                     && files.ignores_on_reload(&service.unit, &cause.changed)
-                    && !service.has_user_list()
+                    && (!service.has_user_list() || service.allows_restarts())
                     && !service.declines("restart_on");
                 let action = if is_ignored { TriggerAction::Restart } else { action };
 
@@ -125,9 +131,9 @@ impl<'a> TriggerSearch<'a> {
                     _ if cause.unit.is_some() || !service.state.is_up() || service.restarts_after(cause) => true,
                     // No trigger can name what has left the data.
                     _ if cause.operation.module == PRUNE_MODULE && service.find_place().is_some() => {
-                        is_of_unit || !service.has_user_list()
+                        is_of_unit || is_ignored || !service.has_user_list()
                     }
-                    _ => is_of_unit && service.names_triggers(),
+                    _ => (is_of_unit || is_ignored) && service.names_triggers(),
                 };
 
                 let (cause_id, target) = (cause.id.clone(), service.id.clone());
@@ -168,8 +174,8 @@ impl<'a> TriggerSearch<'a> {
         files: &ServiceFiles,
     ) -> Option<TriggerAction> {
         if let Some(unit) = &cause.unit {
-            let is_own = *unit == service.unit || find_template(&service.unit).as_ref() == Some(unit);
-            return (is_own && unit_change::needs_restart(&cause.operation.change)).then_some(TriggerAction::Restart);
+            return (service.has_unit(unit) && unit_change::needs_restart(&cause.operation.change))
+                .then_some(TriggerAction::Restart);
         }
         if service.state.is_loaded() {
             return files.find_reaction(&service.unit, &cause.changed);
@@ -275,6 +281,11 @@ fn list_services<'a>(
 }
 
 impl DeclaredService<'_> {
+    /// True for its own unit, and for its template.
+    fn has_unit(&self, unit: &str) -> bool {
+        unit == self.unit || find_template(&self.unit).as_deref() == Some(unit)
+    }
+
     /// False if a trigger ties it to this change already, or if it first starts after the change.
     fn may_miss(&self, cause: &Cause<'_>) -> bool {
         let is_named = self.declarations.iter().flat_map(|one| one.triggers()).any(|trigger| trigger.on == *cause.id);
@@ -300,6 +311,11 @@ impl DeclaredService<'_> {
 
     fn names_triggers(&self) -> bool {
         self.list_user_declarations().any(|declaration| !declaration.triggers().is_empty())
+    }
+
+    fn allows_restarts(&self) -> bool {
+        let mut triggers = self.list_user_declarations().flat_map(|declaration| declaration.triggers());
+        triggers.any(|trigger| trigger.action == TriggerAction::Restart)
     }
 
     /// With a list of the user, the other files of a package are taken to be of no concern to the service.

@@ -261,11 +261,11 @@ fn tie_starts_to_causes(
         for cause in reaction.implied.iter().map(|(_, trigger)| &trigger.on).filter(is_earlier) {
             if !service.reacts_to.contains(cause) {
                 service.reacts_to.push(cause.clone());
-                steps
-                    .iter_mut()
-                    .filter(|step| **step == ServiceStep::Start)
-                    .for_each(|step| *step = ServiceStep::StartAnew);
             }
+            steps
+                .iter_mut()
+                .filter(|step| **step == ServiceStep::Start)
+                .for_each(|step| *step = ServiceStep::StartAnew);
         }
     }
 }

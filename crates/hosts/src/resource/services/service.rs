@@ -414,9 +414,8 @@ impl Resource for ServiceResource {
         if self.running == Some(false) {
             return None;
         }
-        let newer = |trigger: &ResourceTrigger, since: Option<FactTimestamp>| {
-            let path = find_watched_file(&trigger.on)?;
-            read_mtime(facts, &path)?.is_after(since?).then_some(path)
+        let newer = |trigger: &ResourceTrigger| {
+            find_watched_file(&trigger.on).filter(|path| found.has_missed(trigger.action, path, facts))
         };
         let mut owed: Vec<(TriggerAction, String)> = self
             .triggers
@@ -424,10 +423,10 @@ impl Resource for ServiceResource {
             // The time of a folder changes with each file in it, also with the data of a program.
             .filter(|trigger| !FOLDER_KINDS.contains(&trigger.on.kind()) || trigger.on.name().ends_with("/*"))
             .filter_map(|trigger| match trigger.action {
-                TriggerAction::Reload => newer(trigger, found.changed_at).map(|path| {
+                TriggerAction::Reload => newer(trigger).map(|path| {
                     (TriggerAction::Reload, format!("{} was last loaded before {path} was written", self.name()))
                 }),
-                action => newer(trigger, found.started_at)
+                action => newer(trigger)
                     .map(|path| (action, format!("{} has run since before {path} was written", self.name()))),
             })
             .collect();
@@ -688,7 +687,7 @@ pub fn request_unit(unit: &str) -> FactRequest {
     FactRequest::new("service", [unit])
 }
 
-fn request_mtime(path: &str) -> FactRequest {
+pub fn request_mtime(path: &str) -> FactRequest {
     FactRequest::new("mtime", [path])
 }
 
@@ -731,6 +730,12 @@ pub struct UnitState {
 }
 
 impl UnitState {
+    /// True if the file was written after the last start, or for a reload, after the last reload too.
+    pub fn has_missed(&self, action: TriggerAction, path: &str, facts: &Facts) -> bool {
+        let since = if action == TriggerAction::Reload { self.changed_at } else { self.started_at };
+        since.zip(read_mtime(facts, path)).is_some_and(|(since, written)| written.is_after(since))
+    }
+
     /// True for an active timer that has no run left.
     pub fn has_elapsed(&self) -> bool {
         self.sub == "elapsed"

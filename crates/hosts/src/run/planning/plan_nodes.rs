@@ -102,7 +102,8 @@ async fn plan_node(runner: &HostRunner, pass: PlanningPass) -> Result<(PlannedNo
     if !runner.options.only_reads_facts {
         planned_node.desired.implied_triggers = find_implied_triggers(runner, &mut planned_node, &plan).await?;
     }
-    if !planned_node.desired.implied_triggers.triggers.is_empty() {
+    let implied = &planned_node.desired.implied_triggers;
+    if !implied.triggers.is_empty() || !implied.owed.is_empty() {
         plan = plan_from_facts(runner, &mut planned_node);
     }
     let unwritten_facts = record_facts(runner, &planned_node);

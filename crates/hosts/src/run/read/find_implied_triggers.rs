@@ -2,7 +2,7 @@
 
 use super::find_leftovers::read_missing_facts;
 use crate::node::NodeSession;
-use crate::plan::implied_triggers::{ImpliedTriggers, TriggerSearch, is_service, may_concern_services};
+use crate::plan::implied_triggers::{ImpliedTriggers, MissedChanges, TriggerSearch, is_service, may_concern_services};
 use crate::plan::{DesiredState, ModuleFilter, NodePlan, Resource, ServiceFiles};
 use crate::run::HostRunner;
 use crate::run::read::planned_node::PlannedNode;
@@ -24,14 +24,21 @@ pub(crate) async fn find_implied_triggers(
     }
 
     let PlannedNode { session, desired, facts, .. } = planned_node;
-    read_missing_facts(session, facts, unselected.iter().flat_map(|service| service.requests()).collect()).await?;
+    let missed = MissedChanges::new(desired, plan, facts);
+    let requests = unselected.iter().flat_map(|service| service.requests()).chain(missed.requests());
+    read_missing_facts(session, facts, requests.collect()).await?;
 
     let search = TriggerSearch::new(desired, &unselected, plan, facts);
     let files = match search.build_script() {
         Some(script) => read_service_files(session, &script).await?,
         None => ServiceFiles::default(),
     };
-    Ok(search.finish(&files))
+    let mut implied = search.finish(&files);
+
+    if let Some(script) = missed.build_script(facts) {
+        missed.add_to(&mut implied, &read_service_files(session, &script).await?, facts);
+    }
+    Ok(implied)
 }
 
 /// A module with a mistake in its data does not stop a run of other modules, so its services are left out.

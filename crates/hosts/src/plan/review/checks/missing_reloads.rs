@@ -26,7 +26,7 @@ pub(super) fn check_restarts(input: &ReviewInput<'_>) -> Vec<Concern> {
         let (path, name) = (&first.path, service.name());
         let what = match first.runs_once {
             true => format!("{path} changes, but `{name}` would have to run again for that to take effect"),
-            false => format!("{path} changes, but only a restart of `{name}` would make it take effect"),
+            false => format!("only a restart of `{name}` would make the change of {path} take effect"),
         };
 
         let mut references = Vec::from_iter(restarts.iter().map(|restart| format_reference(&restart.cause)));

@@ -154,7 +154,7 @@ const ROWS: &[CheckRow] = &[
         let reason = choose(fires, r#","final_reason":"it has the keys""#, "");
         prune_cause("", &format!(r#""action":"restart","target":"service db"{reason}"#))
     }),
-    (Rule::UnsettledRestart, "only a restart of `shop` would make it take effect", |fires| {
+    (Rule::UnsettledRestart, "only a restart of `shop` would make the change of /etc/shop.conf", |fires| {
         let trigger = choose(fires, "", "restart_on = []");
         ReviewCase::new(&format!("file('/etc/shop.conf', content = 'a'), service('shop', running = True, {trigger})"))
             .change("service", None, &[("load", "loaded"), ("active", "active")])
