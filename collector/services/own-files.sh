@@ -29,8 +29,8 @@ describe_services() {
         split($2, names, "/") && ("/" names[2] "/" names[3] in is_folder || $2 in is_unit) { print "Packaged=" $0 }'
 }
 
-# list_start_settings SERVICE: prints the settings that the program reads only at its start, according to its manual. `*` stands for
-# all or nearly all of them. The reload of such a program succeeds all the same.
+# list_start_settings SERVICE: prints the settings that the program reads only at its start. `*` means all or nearly all of
+# them. The reload of such a program succeeds all the same.
 list_start_settings() {
     case $1 in
     dnsmasq | dnsmasq@* | docker) echo '*' ;;
@@ -41,7 +41,6 @@ list_start_settings() {
             [ ! -x "$start_server" ] || "$start_server" --describe-config | awk '$2 == "postmaster" { print tolower($1) }'
         done
         ;;
-    unbound) echo interface port ;;
     esac
 }
 

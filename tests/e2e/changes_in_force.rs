@@ -64,6 +64,25 @@ fn a_change_that_only_a_restart_would_put_in_force_needs_a_line() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn a_list_covers_the_neighbours_of_its_file_and_the_plan_names_what_it_leaves_out() {
+    let story = NodeStory::start();
+    let declare = |more: &[&str]| {
+        let first = r##"file /etc/rsyslog.d/a.conf: {content: "# a\n"}"##;
+        let service = "service rsyslog: {running: yes, restart_on: [file /etc/rsyslog.d/a.conf]}";
+        story.declare_resources(1, &[&["package rsyslog:", first, service], more].concat())
+    };
+    let second = r#"file /etc/rsyslog.d/b.conf: {content: "local5.* /var/log/b.log\n"}"#;
+
+    declare(&[]).apply(&[]);
+    declare(&[second]).apply(&["restart rsyslog"]);
+    story.check("soon sh -c 'logger -p local5.info hello; grep hello /var/log/b.log'");
+
+    let edit = "line /etc/rsyslog.conf: {line: '# more'}";
+    declare(&[second, edit]).apply(&["!restart rsyslog", "`restart_on` of `service rsyslog` does not name it"]);
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn a_setting_that_a_reload_ignores_needs_a_line() {
     let story = NodeStory::start();
     let declare = |text: &str, service: &str| {

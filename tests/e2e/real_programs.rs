@@ -30,7 +30,7 @@ fn haproxy_may_move_its_port_but_not_to_one_that_is_taken() {
         NODE,
         "echo ' typo' >>/etc/haproxy/haproxy.cfg; until systemctl is-failed -q haproxy; do systemctl restart haproxy || :; done",
     );
-    assert_has(&bind(8082, 0), &["service `haproxy` has failed"]);
+    assert_has(&bind(8082, 1), &["`restart haproxy`, failed", "unknown keyword 'typo'"]);
 }
 
 #[test]

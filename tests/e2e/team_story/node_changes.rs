@@ -33,8 +33,9 @@ fn a_removal_restarts_what_the_file_restarted() {
 
 #[test]
 #[ignore = "needs the fleet"]
-fn a_service_that_stays_keeps_its_settings() {
+fn a_service_that_has_not_run_without_its_settings_keeps_them() {
     let Team { anna, folder: _folder, .. } = Team::start();
+    run_on_node(NODE, "systemctl stop shop");
     anna.workspace.role("modules: [web]\n");
     write_module(
         &anna.workspace,

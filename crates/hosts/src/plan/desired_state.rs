@@ -235,6 +235,7 @@ impl DesiredState {
         last_input.owed.extend(self.implied_triggers.owed.clone());
         inputs.push(last_input);
         let mut plan = operation_order::plan_node(&self.node, &inputs, facts);
+        self.implied_triggers.note_omissions(&mut plan);
         plan.earlier_names.clone_from(&self.earlier_names);
         plan.leftovers = self.leftovers.report(facts);
         let is_in_yaml = |place: Place| place.path().extension().is_some_and(|ending| ending == "yaml");

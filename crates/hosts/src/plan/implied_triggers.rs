@@ -28,10 +28,28 @@ const RESTARTED_SUFFIXES: [&str; 3] = [".service", ".socket", ".path"];
 pub struct ImpliedTriggers {
     pub triggers: Vec<RememberedTrigger>,
     pub unsettled: Vec<UnsettledRestart>,
+    /// The changes that the user's list leaves out, each with the service that only a restart would update.
+    omissions: BTreeMap<ResourceId, ResourceId>,
     /// What newly declared services have missed, by their ids.
     pub owed: BTreeMap<String, PendingTrigger>,
     /// These services, and the triggered ones that only modules outside the run declare.
     pub services: Vec<Arc<dyn Resource>>,
+}
+
+impl ImpliedTriggers {
+    /// True if a plan that was made without them lacks something.
+    pub fn changes_plan(&self) -> bool {
+        !self.triggers.is_empty() || !self.owed.is_empty() || !self.omissions.is_empty()
+    }
+
+    pub(super) fn note_omissions(&self, plan: &mut NodePlan) {
+        for operation in &mut plan.operations {
+            if let Some(service) = operation.resources.first().and_then(|id| self.omissions.get(id)) {
+                let remark = format!("at the next start; `restart_on` of `{service}` does not name it");
+                operation.change.remarks.push(("in force", remark));
+            }
+        }
+    }
 }
 
 /// A change that only a restart would put in force, although the data does not say that the service may restart.
@@ -119,9 +137,12 @@ impl<'a> TriggerSearch<'a> {
                     && !service.declines("restart_on");
                 let action = if is_ignored { TriggerAction::Restart } else { action };
 
-                // A unit that can reload is no job, even if it only stands for other units.
+                // A oneshot unit that can reload is no job: Debian has such units to control the instances of a server.
                 let runs_once = !is_ignored && self.runs_once(service);
-                let is_of_unit = cause.unit.is_some() || files.is_named_by_unit(&service.unit, &cause.changed);
+                let is_surely_read = is_ignored
+                    || cause.unit.is_some()
+                    || files.is_named_by_unit(&service.unit, &cause.changed)
+                    || service.restarts_on_neighbour(&cause.changed.path);
 
                 let is_allowed = match action {
                     TriggerAction::Reload if service.declines("reload_on") => continue,
@@ -131,9 +152,9 @@ impl<'a> TriggerSearch<'a> {
                     _ if cause.unit.is_some() || !service.state.is_up() || service.restarts_after(cause) => true,
                     // No trigger can name what has left the data.
                     _ if cause.operation.module == PRUNE_MODULE && service.find_place().is_some() => {
-                        is_of_unit || is_ignored || !service.has_user_list()
+                        is_surely_read || !service.has_user_list()
                     }
-                    _ => (is_of_unit || is_ignored) && service.names_triggers(),
+                    _ => is_surely_read && service.names_triggers(),
                 };
 
                 let (cause_id, target) = (cause.id.clone(), service.id.clone());
@@ -148,6 +169,8 @@ impl<'a> TriggerSearch<'a> {
                         place,
                         runs_once,
                     });
+                } else if !runs_once && !service.restarts_after(cause) {
+                    implied.omissions.insert(cause_id, target);
                 }
             }
 
@@ -316,6 +339,15 @@ impl DeclaredService<'_> {
     fn allows_restarts(&self) -> bool {
         let mut triggers = self.list_user_declarations().flat_map(|declaration| declaration.triggers());
         triggers.any(|trigger| trigger.action == TriggerAction::Restart)
+    }
+
+    /// True if its list has another file of the same folder, and that folder is one like `conf.d`.
+    fn restarts_on_neighbour(&self, path: &str) -> bool {
+        let folder = parent_folder(path);
+        let triggers = self.list_user_declarations().flat_map(|declaration| declaration.triggers());
+        let mut paths =
+            triggers.filter(|one| one.action == TriggerAction::Restart).flat_map(|one| one.on.footprint().paths);
+        folder.ends_with(".d") && paths.any(|named| parent_folder(&named) == folder)
     }
 
     /// With a list of the user, the other files of a package are taken to be of no concern to the service.

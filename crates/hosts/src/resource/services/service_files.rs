@@ -41,7 +41,7 @@ pub struct ServiceFiles {
     units: Vec<UnitFiles>,
     /// The source packages that have each path.
     packaged: BTreeMap<String, BTreeSet<String>>,
-    /// For each unit, the settings that its reload ignores. `*` stands for all.
+    /// For each unit, the settings that its reload ignores. `*` means all of them.
     start_settings: BTreeMap<String, BTreeSet<String>>,
 }
 

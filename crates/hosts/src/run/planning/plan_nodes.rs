@@ -102,8 +102,7 @@ async fn plan_node(runner: &HostRunner, pass: PlanningPass) -> Result<(PlannedNo
     if !runner.options.only_reads_facts {
         planned_node.desired.implied_triggers = find_implied_triggers(runner, &mut planned_node, &plan).await?;
     }
-    let implied = &planned_node.desired.implied_triggers;
-    if !implied.triggers.is_empty() || !implied.owed.is_empty() {
+    if planned_node.desired.implied_triggers.changes_plan() {
         plan = plan_from_facts(runner, &mut planned_node);
     }
     let unwritten_facts = record_facts(runner, &planned_node);
