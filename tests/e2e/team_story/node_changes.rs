@@ -35,7 +35,7 @@ fn a_removal_restarts_what_the_file_restarted() {
 #[ignore = "needs the fleet"]
 fn a_service_that_has_not_run_without_its_settings_keeps_them() {
     let Team { anna, folder: _folder, .. } = Team::start();
-    run_on_node(NODE, "systemctl stop shop");
+    run_on_node(NODE, "systemctl add-wants -q multi-user.target shop; systemctl stop shop");
     anna.workspace.role("modules: [web]\n");
     write_module(
         &anna.workspace,
