@@ -161,9 +161,10 @@ fn put_in_the_way(trial: &Trial<'_>, path: &str, thing: &str) -> Verdict {
     };
     let verdict =
         trial.check("it was changed", &test).map_err(|fault| format!("{fault}\n{}{}", ran.stdout, ran.stderr));
-    let pruned = trial
-        .apply(None, &["--prune"])
-        .and_then(|_| trial.check("`--prune` has removed it", &format!("[ -e {path} ]")));
+    // A file with a right is revoked as a whole, and only the copy of the original stays.
+    let is_revoked = is_named && trial.example.fields.get("revoked").is_some();
+    let kept = if is_revoked { test.clone() } else { format!("[ -e {path} ]") };
+    let pruned = trial.apply(None, &["--prune"]).and_then(|_| trial.check("`--prune` has removed it", &kept));
     trial.check("the node was not cleared", &format!("clear_the_way {path}"))?;
     verdict.and(pruned)
 }

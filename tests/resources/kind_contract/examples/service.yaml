@@ -8,8 +8,8 @@ beside: file("/srv/c/conf", content = "a")
 attributes: {name: app, running: true}
 holds: is active systemctl is-active app
 changes:
-  enabled: {to: true, shown: enable, holds: is enabled systemctl is-enabled app}
   reload_on: {to: [file /srv/c/conf], before: rm /srv/c/conf /srv/c/log, holds: is reload cat /srv/c/log}
+  enabled: {to: true, shown: enable, holds: is enabled systemctl is-enabled app}
   restart_on: {to: [file /srv/c/conf], before: rm /srv/c/conf /srv/c/log, holds: is start cat /srv/c/log}
   check: {to: touch /srv/c/checked, before: rm /srv/c/conf, shown: restart, holds: "[ -e /srv/c/checked ]"}
   settings: it is only read before a takeover

@@ -13,4 +13,5 @@ texts:
   name: {holds: has /usr/bin/id cat "/etc/sudoers.d/$TEXT" && rm "/etc/sudoers.d/$TEXT"}
 in_the_way: {path: /etc/sudoers.d/rules}
 failure: {with: {rule: "anna ALL=("}}
+revoked: a rule that has left the data must not apply until somebody prunes
 gone: has 'not allowed' sudo -l -U anna

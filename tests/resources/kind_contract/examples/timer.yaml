@@ -9,9 +9,9 @@ changes:
   command: {to: id -un >/srv/c/who, holds: systemctl start job && is root cat /srv/c/who}
   user: {to: anna, holds: rm /srv/c/who && systemctl start job && is anna cat /srv/c/who}
   description: {to: The job, holds: is 'The job' systemctl show --value -p Description job}
+  persistent: {to: true, holds: is yes systemctl show --value -p Persistent job.timer}
   on_boot: {to: 7d, holds: has OnBootUSec=1w systemctl show -p TimersMonotonic job.timer}
   every: {to: 5h, holds: has OnUnitActiveUSec=5h systemctl show -p TimersMonotonic job.timer}
-  persistent: {to: true, holds: is yes systemctl show --value -p Persistent job.timer}
   random_delay: {to: 3min, holds: is 3min systemctl show --value -p RandomizedDelayUSec job.timer}
   enabled: {to: false, shown: disable, holds: "! systemctl is-active job.timer"}
   ensure: {to: absent, holds: is not-found systemctl show --value -p LoadState job.timer}
