@@ -37,6 +37,8 @@ DATABASE_FILES = re.compile(r"(/PG_VERSION|/pg_control|/ibdata1|\.(ibd|mdb|rdb|s
 INEXACT_LIVES = {
     # A second installation makes the key read-only.
     "munge": ["undo the prune: files differ: /etc/munge/munge.key"],
+    # It forbids apt to remove the server of a cluster automatically. So the server stays, and keeps its settings.
+    "postgresql": [f"prune: files differ: {OWN_FILE} /etc/postgresql/15/main/postgresql.conf"],
     # Only a purge deletes this note about the format of its database.
     "sasl2-bin": ["prune: files differ: /usr/lib/sasl2/berkeley_db.active"],
 }
@@ -164,6 +166,7 @@ class Life:
         # Its scripts may mask its units, and take the right to execute from its init script.
         settings = {path for path in settings if last.settings.get(path) != "/dev/null" and "/init.d/" not in path}
         kept_programs = self.node.run(f"dpkg-query -L {' '.join(staying)}").splitlines() if staying else []
+        kept_programs = [line.removeprefix("package diverts others to: ") for line in kept_programs]
         # Their scripts register alternatives, such as /usr/bin/mail.
         alternatives = self.node.run("find /usr -lname '/etc/alternatives/*' ! -xtype l").splitlines()
         kept_programs += [path for path in alternatives if staying and path not in first.programs]
