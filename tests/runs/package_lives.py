@@ -37,8 +37,6 @@ DATABASE_FILES = re.compile(r"(/PG_VERSION|/pg_control|/ibdata1|\.(ibd|mdb|rdb|s
 INEXACT_LIVES = {
     # A second installation makes the key read-only.
     "munge": ["undo the prune: files differ: /etc/munge/munge.key"],
-    # It forbids apt to remove the server of a cluster automatically. So the server stays, and keeps its settings.
-    "postgresql": [f"prune: files differ: {OWN_FILE} /etc/postgresql/15/main/postgresql.conf"],
     # Only a purge deletes this note about the format of its database.
     "sasl2-bin": ["prune: files differ: /usr/lib/sasl2/berkeley_db.active"],
 }
