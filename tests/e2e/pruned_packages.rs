@@ -466,3 +466,47 @@ fn a_pin_for_dnf_leaves_other_locks_alone() {
     node.undo();
     assert_eq!(list_locks(), "other-2 fleet-tool-1.1");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_server_that_apt_keeps_stops_and_returns_with_its_package() {
+    const READ_STATE: &str = "systemctl is-enabled postgresql || :; ss -Hltn4 | grep -o ':543[23]' || :";
+    const SERVER: &str = "package postgresql: {recommends: no}";
+    let node = PrunedNode::new(NODE);
+    let port = "file /etc/postgresql/15/main/conf.d/port.conf: {content: 'port = 5433'}";
+    let service = "service postgresql: {running: yes, restart_on: [file /etc/postgresql/15/main/conf.d/port.conf]}";
+    node.apply(&[SERVER, port, service], &[]);
+
+    node.apply(&[], &["disable and stop postgresql", "remove /etc/postgresql/15/main/conf.d/port.conf"]);
+    assert_eq!(node.run(READ_STATE), "disabled");
+    node.apply(&["package fleet-lib: {}"], &[]);
+    assert_eq!(node.run(READ_STATE), "disabled");
+
+    node.apply(&[SERVER, "database shop: {server: postgresql}"], &["the data needs postgresql-common again"]);
+    assert_eq!(node.run(READ_STATE), "enabled :5432");
+
+    // The data does not name the service now.
+    node.apply(&[], &["disable and stop postgresql"]);
+    assert_eq!(node.run(READ_STATE), "disabled");
+    node.undo();
+    assert_eq!(node.run(READ_STATE), "enabled :5432");
+
+    node.apply(&[], &[]);
+    node.apply(&[SERVER, port, "service postgresql:"], &[]);
+    assert_eq!(node.run(READ_STATE), "enabled :5433");
+    assert_eq!(node.run("grep -c dormant /var/lib/suil/managed || :"), "0");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_mail_server_that_cron_recommends_runs_only_while_the_data_needs_it() {
+    const READ_STATE: &str = "ss -Hltn4 sport 25 | wc -l; systemctl is-active exim4-base.timer || :";
+    let node = PrunedNode::new(NODE);
+    node.apply(&["package cron: {}", "package exim4: {recommends: no}"], &[]);
+
+    node.apply(&["package cron: {}"], &["disable and stop exim4"]);
+    assert_eq!(node.run(READ_STATE), "0 inactive");
+
+    node.apply(&["package cron: {}", "package bsd-mailx: {}"], &["enable and start exim4"]);
+    assert_eq!(node.run(READ_STATE), "1 active");
+}

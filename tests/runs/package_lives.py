@@ -127,20 +127,10 @@ class Life:
             self.expect_configuration(path, files.get(path, original))
         return versions[-1]
 
-    def find_kept_units(self, output: str) -> set[str]:
-        """Returns the announced services of the packages that apt would keep too, such as the mail server of cron."""
+    def judge_kept_packages(self, output: str) -> None:
         kept = set(re.findall(r"package (\S+) +· stays: the package tool would keep it", output))
         orphans = set(re.findall(r"^Remv (\S+)", self.node.run("apt-get -s autoremove"), re.MULTILINE))
         self.expect_none("apt would remove", kept & orphans)
-
-        services = re.findall(r"service (\S+) +· stays: it still runs, because (\S+) stays", output)
-        return {unit for name, package in services if package in kept for unit in (name, f"{name}.service")}
-
-    def read_ports_of(self, units: set[str]) -> set[str]:
-        processes = map(str.split, self.node.run("ps -e -o pid= -o unit:200=").splitlines())
-        owners = [f"pid={pid}," for pid, unit in processes if unit in units]
-        sockets = self.node.run("ss -Hlntup").splitlines()
-        return read_ports([line for line in sockets if any(owner in line for owner in owners)])
 
     def judge_prune(self, first: Snapshot, installed: Snapshot, output: str) -> None:
         last = take_snapshot(self.node)
@@ -155,9 +145,9 @@ class Life:
         self.expect_none("the package stays", {self.service.package} - removed)
         deleted_accounts = re.findall(r"the account ([\w.-]+)", find_announced_deletions(output))
         self.expect_none("accounts are gone", installed.accounts - last.accounts - set(deleted_accounts))
-        kept_units = self.find_kept_units(output)
-        self.expect_none("units differ", (first.units ^ last.units) - kept_units)
-        self.expect_none("ports differ", (first.ports ^ last.ports) - self.read_ports_of(kept_units))
+        self.judge_kept_packages(output)
+        self.expect_none("units differ", first.units ^ last.units)
+        self.expect_none("ports differ", first.ports ^ last.ports)
 
         # Without a purge, the settings of a package stay as it has installed them.
         settings = list_differences(first.settings, last.settings) & list_differences(installed.settings, last.settings)

@@ -1,6 +1,7 @@
 //! Leftovers: resources that are still on a node although they were removed from the data. They are found by comparing
 //! the node's list of managed resources with those that the data declares.
 
+mod dormant_services;
 mod lasting_changes;
 mod leftover_keys;
 mod leftover_links;
@@ -109,8 +110,10 @@ pub struct Leftovers {
     pub(super) staying_rights: Vec<StayingRight>,
     /// The keys and sudo rules that an older release has left in force, each with its description. Only a prune revokes them.
     pub(super) old_rights: Vec<(ResourceId, String)>,
-    /// The units of the packages that `--prune` removes.
+    /// The units of the packages that `--prune` removes or leaves unused.
     pub(super) ending_units: BTreeSet<String>,
+    /// The ending units whose package stays installed.
+    dormant_units: BTreeSet<String>,
     /// The new package that conflicts with one of those packages.
     successor: Option<ResourceId>,
     /// The packages that other nodes on the same machine list.
@@ -341,7 +344,8 @@ impl Leftovers {
     pub fn list_lasting_inputs(&self) -> impl Iterator<Item = ModuleInput> {
         self.inputs().into_iter().flatten().map(|mut input| {
             // The removal of a package checks by itself that its services have ended.
-            let has_ended = |id: ResourceId| id.footprint().units.iter().any(|unit| self.ending_units.contains(unit));
+            let is_removed = |unit: &String| self.ending_units.contains(unit) && !self.dormant_units.contains(unit);
+            let has_ended = |id: ResourceId| id.footprint().units.iter().any(is_removed);
             input.resources.retain(|removal| !self.declared.overlaps(&removal.id()) && !has_ended(removal.id()));
             input
         })

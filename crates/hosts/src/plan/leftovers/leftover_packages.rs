@@ -40,35 +40,21 @@ impl<'a> PackageSurvey<'a> {
     }
 
     pub fn build_graph_script(&self) -> String {
-        let coming = find_coming_packages(self.resources, self.facts);
-        let names = coming.iter().filter_map(|effect| match effect {
-            Effect::Package(name) => Some(name.as_str()),
-            _ => None,
-        });
-        let (tool, coming) = (self.tool.rules().name, shell::join(names));
-
         let packages = self.resources.iter().filter(|one| one.id().has_removal_turn(RemovalTurn::Packages));
         let absent = packages.filter(|one| !one.is_wanted() && exists(&***one, self.facts)).map(|one| one.name());
         let leaving = Vec::from_iter(self.dropped.iter().map(String::as_str).chain(absent)).join(" ");
-        format!("survey_packages {tool} {coming}\nsurvey_orphans {tool} {} {coming}\n", shell::quote(&leaving))
+
+        let graph = build_graph_command(self.tool, self.resources, self.facts);
+        let (tool, coming) = (self.tool.rules().name, quote_coming_packages(self.resources, self.facts));
+        format!("{graph}survey_orphans {tool} {} {coming}\n", shell::quote(&leaving))
     }
 
     pub fn read_graph(&self, answer: &str) -> LeavingPackages {
         let mut graph = PackageGraph::parse(answer);
-        let mut declared = self.leftovers.shared_packages.clone();
+        let packages = self.resources.iter().filter(|one| one.id().has_removal_turn(RemovalTurn::Packages));
+        packages.filter(|package| !package.is_wanted()).for_each(|package| graph.remove(package.name()));
 
-        for package in self.resources.iter().filter(|one| one.id().has_removal_turn(RemovalTurn::Packages)) {
-            if !package.is_wanted() {
-                graph.remove(package.name());
-                continue;
-            }
-
-            // Another package may do the job of the declared one.
-            for name in package.requests().into_iter().filter_map(|request| request.args.into_iter().next()) {
-                declared.extend(InstalledPackage::find(&name, self.facts).into_iter().flat_map(|one| one.provided_by));
-                declared.insert(name);
-            }
-        }
+        let declared = &self.leftovers.shared_packages | &list_declared_packages(self.resources, self.facts);
         LeavingPackages::new(graph, self.dropped.clone(), declared)
     }
 
@@ -93,6 +79,7 @@ impl<'a> PackageSurvey<'a> {
         packages.keep_unknown();
         packages.keep_used(&contents, &self.list_users(&packages, &contents));
 
+        self.leftovers.turn_off_unused(&packages, &contents, self.facts);
         self.report_staying(&packages, &contents);
         self.cover_services(&packages, &contents);
 
@@ -228,7 +215,7 @@ impl<'a> PackageSurvey<'a> {
 
     /// A file that outlives its package comes last, so that an undo installs the package with the configuration that it had.
     fn restore_files(&mut self, packages: &LeavingPackages, contents: &PackageContents) {
-        for original in contents.originals.iter().filter(|original| packages.has_all(&original.packages)) {
+        for original in contents.originals.iter().filter(|original| packages.ends_use_of(&original.packages)) {
             let has_path = |leftover: &Leftover| leftover.id.footprint().paths == [original.path.as_str()];
             let is_decided = |leftover: &Leftover| leftover.origin == ManagedOrigin::Made || leftover.kept.is_some();
             if self.leftovers.found.iter().any(|leftover| has_path(leftover) && is_decided(leftover)) {
@@ -267,8 +254,33 @@ impl Leftovers {
     }
 }
 
+pub(super) fn build_graph_command(tool: PackageTool, resources: &[Arc<dyn Resource>], facts: &Facts) -> String {
+    format!("survey_packages {} {}\n", tool.rules().name, quote_coming_packages(resources, facts))
+}
+
+fn quote_coming_packages(resources: &[Arc<dyn Resource>], facts: &Facts) -> String {
+    let coming = find_coming_packages(resources, facts);
+    shell::join(coming.iter().filter_map(|effect| match effect {
+        Effect::Package(name) => Some(name.as_str()),
+        _ => None,
+    }))
+}
+
+/// The packages that the data wants, and the installed packages that do their job.
+pub(super) fn list_declared_packages(resources: &[Arc<dyn Resource>], facts: &Facts) -> BTreeSet<String> {
+    let packages = resources.iter().filter(|one| one.id().has_removal_turn(RemovalTurn::Packages) && one.is_wanted());
+    let names = packages.flat_map(|package| package.requests()).filter_map(|request| request.args.into_iter().next());
+
+    let mut declared = BTreeSet::new();
+    for name in names {
+        declared.extend(InstalledPackage::find(&name, facts).into_iter().flat_map(|one| one.provided_by));
+        declared.insert(name);
+    }
+    declared
+}
+
 /// The units of a resource, without their aliases.
-fn list_real_units(id: &ResourceId, facts: &Facts) -> Vec<String> {
+pub(super) fn list_real_units(id: &ResourceId, facts: &Facts) -> Vec<String> {
     id.footprint().units.iter().map(|unit| find_real_unit(facts, unit)).collect()
 }
 

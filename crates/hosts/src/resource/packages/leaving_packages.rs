@@ -14,6 +14,8 @@ pub struct LeavingPackages {
     declared: BTreeSet<String>,
     pub leaving: BTreeSet<String>,
     pub staying: BTreeMap<String, StayReason>,
+    /// The staying packages that would leave if the package tool agreed.
+    pub unused: BTreeSet<String>,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -74,7 +76,8 @@ impl LeavingPackages {
         dropped.retain(|name| graph.versions.contains_key(name));
         let companions = dropped.iter().flat_map(|name| graph.list_companions(name));
         let leaving = companions.filter(|name| !declared.contains(name)).chain(dropped.clone()).collect();
-        let mut packages = LeavingPackages { graph, dropped, declared, leaving, staying: BTreeMap::new() };
+        let mut packages =
+            LeavingPackages { graph, dropped, declared, leaving, staying: BTreeMap::new(), unused: BTreeSet::new() };
 
         for name in packages.list_companions() {
             if packages.graph.protected.contains(&name) {
@@ -155,14 +158,20 @@ impl LeavingPackages {
         }
 
         // suil's own reasons say more, so they come first.
-        self.keep_dependencies();
+        self.keep_loaded(contents, users, &tools);
+        let unneeded = self.leaving.clone();
+
         for name in self.list_companions() {
             if !self.graph.orphans.contains(&name) {
                 self.keep(&name, StayReason::KeptByTool);
             }
         }
+        self.keep_dependencies();
+        self.unused = &unneeded - &self.leaving;
+    }
 
-        // A package that stays keeps its processes, and these may use further packages.
+    /// A package that stays keeps its processes, and these may use further packages. `tools` are the dropped packages without a server.
+    fn keep_loaded(&mut self, contents: &PackageContents, users: &PackageUsers, tools: &BTreeSet<String>) {
         loop {
             self.keep_dependencies();
 
@@ -191,8 +200,17 @@ impl LeavingPackages {
 
     /// True if the last of these packages leaves.
     pub fn has_all(&self, packages: &[String]) -> bool {
+        self.are_all(packages, |name| self.leaving.contains(name))
+    }
+
+    /// True if the last of these packages leaves, or stays unused.
+    pub fn ends_use_of(&self, packages: &[String]) -> bool {
+        self.are_all(packages, |name| self.leaving.contains(name) || self.unused.contains(name))
+    }
+
+    fn are_all(&self, packages: &[String], is_gone: impl Fn(&String) -> bool) -> bool {
         let mut installed = packages.iter().filter(|name| self.graph.versions.contains_key(*name)).peekable();
-        installed.peek().is_some() && installed.all(|name| self.leaving.contains(name))
+        installed.peek().is_some() && installed.all(is_gone)
     }
 
     /// True if the data names the package, or a package that needs it directly, as a server needs its common files.

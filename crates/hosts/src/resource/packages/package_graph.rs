@@ -104,6 +104,25 @@ impl PackageGraph {
         companions
     }
 
+    /// These packages, and what they need or can use, directly or not. A package that has done without a provider before does not
+    /// need it now.
+    pub fn list_needed(&self, names: BTreeSet<String>) -> BTreeSet<String> {
+        let mut waiting = Vec::from_iter(names.clone());
+        let mut needed = names;
+
+        while let Some(next) = waiting.pop() {
+            for dependency in self.dependencies.iter().filter(|dependency| dependency.package == next) {
+                let has_no_choice = !dependency.is_optional && dependency.providers.len() == 1;
+                for provider in &dependency.providers {
+                    if (has_no_choice || !self.came_before(&next, provider)) && needed.insert(provider.clone()) {
+                        waiting.push(provider.clone());
+                    }
+                }
+            }
+        }
+        needed
+    }
+
     /// True for a plugin that needs one of `servers`, and that only they recommend. apt removes it with them even without a record.
     pub fn is_add_on(&self, name: &str, servers: &BTreeSet<String>) -> bool {
         let mut wanting = self.dependencies.iter().filter(|one| one.package != name && one.providers.contains(name));

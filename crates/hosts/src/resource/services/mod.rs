@@ -9,6 +9,7 @@ pub(crate) mod cron;
 mod cron_job;
 mod cron_schedule;
 mod crontab_job;
+pub mod dormant_service;
 pub(super) mod job_user;
 mod private_file;
 pub mod service;

@@ -126,6 +126,12 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     leftovers.revoke_memberships(&memberships, &other_memory.managed, &memory, facts);
     leftovers.add_boot_links(&boot_links, list, facts);
 
+    if let Some(survey) = leftovers.prepare_dormant_survey(list, &resources, facts) {
+        let answer = ask_about_packages(session, &survey.script).await?;
+        leftovers.add_returning_units(survey, &answer);
+        read_missing_facts(session, facts, leftovers.requests()).await?;
+    }
+
     desired.set_leftovers(leftovers, &memory, facts);
     read_missing_facts(session, facts, desired.removal_requests.clone()).await?;
     Ok(())

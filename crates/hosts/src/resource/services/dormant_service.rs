@@ -1,0 +1,125 @@
+//! A service of a package that only the package tool keeps on the node. A prune turns it off, and it returns when the data needs its
+//! package again. The package's own scripts do neither, because the package stays installed.
+
+use super::service::{self, UnitState};
+use crate::common_methods;
+use crate::resource::node_memory::ManagedList;
+use crate::resource::*;
+
+const ENTRY_KIND: &str = "dormant";
+const WAS_ENABLED: &str = "enabled";
+
+/// The entry of the node's list for a unit that a prune has turned off.
+#[derive(Clone, Debug)]
+pub struct DormantUnit {
+    pub unit: String,
+    pub package: String,
+    was_enabled: bool,
+}
+
+impl DormantUnit {
+    pub fn list(list: &ManagedList) -> Vec<DormantUnit> {
+        let parse = |entry: &ResourceId| {
+            let mut words = entry.name().split(' ');
+            let (unit, package) = (words.next()?.to_owned(), words.next()?.to_owned());
+            Some(DormantUnit { unit, package, was_enabled: words.next() == Some(WAS_ENABLED) })
+        };
+        list.list_kind(ENTRY_KIND).filter_map(parse).collect()
+    }
+
+    pub fn to_entry(&self) -> ResourceId {
+        let state = if self.was_enabled { WAS_ENABLED } else { "running" };
+        ResourceId::new(ENTRY_KIND, &format!("{} {} {state}", self.unit, self.package))
+    }
+
+    /// The resource that turns it on again.
+    pub fn build_return(&self) -> Arc<dyn Resource> {
+        build(&self.unit, Turn::On(self.clone()))
+    }
+}
+
+#[derive(Debug)]
+enum Turn {
+    /// Has the package, unless the unit returns by itself along with another one.
+    Off(Option<String>),
+    On(DormantUnit),
+}
+
+#[derive(Debug)]
+struct DormantService {
+    common: CommonAttributes,
+    unit: String,
+    turn: Turn,
+}
+
+/// The resource that stops and disables the unit. With a `package`, the node remembers that.
+pub fn build_turning_off(unit: &str, package: Option<&str>) -> Arc<dyn Resource> {
+    build(unit, Turn::Off(package.map(str::to_owned)))
+}
+
+fn build(unit: &str, turn: Turn) -> Arc<dyn Resource> {
+    let common = CommonAttributes::without_declaration(service::KIND.name, service::to_service_id(unit).name());
+    Arc::new(DormantService { common, unit: unit.to_owned(), turn })
+}
+
+impl DormantService {
+    /// Returns `None` if there is no such unit to turn on or off.
+    fn to_service(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
+        let found = UnitState::read(facts, &self.unit).ok().filter(UnitState::is_loaded)?;
+        let (is_on, changes_link) = match &self.turn {
+            Turn::Off(_) => (false, found.has_boot_link()),
+            Turn::On(dormant) => (true, dormant.was_enabled),
+        };
+
+        let mut attributes = PlainValue::from_iter([("running", PlainValue::Bool(is_on))]);
+        if changes_link {
+            attributes.set("enabled", is_on);
+        }
+        build_resource(service::KIND.name, self.name(), &attributes, None, None).ok()
+    }
+}
+
+impl Resource for DormantService {
+    common_methods!(service::KIND.name);
+
+    fn requests(&self) -> Vec<FactRequest> {
+        vec![service::request_unit(&self.unit)]
+    }
+
+    fn wanted(&self) -> PlainValue {
+        PlainValue::from_iter([("running", PlainValue::Bool(matches!(self.turn, Turn::On(_))))])
+    }
+
+    /// The data does not declare it, so the node's list gets no entry for the service itself.
+    fn is_wanted(&self) -> bool {
+        false
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let Some(service) = self.to_service(facts) else { return Ok(Vec::new()) };
+        let mut changes = service.compare(facts, effects, force)?;
+        let Some(change) = changes.last_mut() else { return Ok(changes) };
+
+        change.creates = false;
+        change.made_parts.clear();
+        match &self.turn {
+            Turn::Off(None) => {}
+            Turn::Off(Some(package)) => {
+                let was_enabled = change.action.has_service_step(&[ServiceStep::Disable]);
+                let dormant = DormantUnit { unit: self.unit.clone(), package: package.clone(), was_enabled };
+                change.made_parts.push(dormant.to_entry());
+            }
+            Turn::On(dormant) => {
+                change.removed_parts.push(dormant.to_entry());
+                change.remarks.push(("because", format!("the data needs {} again", dormant.package)));
+            }
+        }
+        Ok(changes)
+    }
+
+    fn simulate(&self, facts: &mut Facts) {
+        if let Some(service) = self.to_service(facts) {
+            service.simulate(facts);
+        }
+    }
+}
