@@ -2,6 +2,7 @@
 //! they stay together with what they may need. Half of a job would only fail at the service's next start.
 
 use super::{Leftover, Leftovers, exists};
+use crate::resource::files::path::parent_folder;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
 use crate::resource::originals::list_replaced_files;
 use crate::resource::services::service::{REVIVAL_ENTRY, UnitState, add_suffix, find_template};
@@ -55,6 +56,21 @@ fn find_only_path(id: &ResourceId) -> Option<String> {
 impl Leftover {
     pub(super) fn is_prunable(&self) -> bool {
         self.origin == ManagedOrigin::Made && self.kept.is_none() && self.part_of.is_none() && !self.is_covered
+    }
+
+    /// Asks whether suil has removed a file of others from the folder of this setting, such as the only pool that PHP comes with.
+    pub(super) fn request_removed_neighbour(&self) -> Option<FactRequest> {
+        let folder = parent_folder(self.removal.claim()?.0);
+        if self.origin != ManagedOrigin::Made || !folder.ends_with(".d") {
+            return None;
+        }
+
+        let script = format!(
+            "managed_place; d={}; for o in \"${{managed_file%/*}}/originals$d\"/*[!~]; do \
+             [ ! -f \"$o\" ] || [ -e \"$d/${{o##*/}}\" ] || exit 0; done; exit 1",
+            shell::quote(folder)
+        );
+        Some(FactRequest::new("test", [script.as_str()]))
     }
 
     /// Asks whether one of these files names the path or account.
@@ -176,6 +192,12 @@ impl Leftovers {
         let find_trigger = |cause: &ResourceId| self.jobs.list_triggers_of(cause).find(|one| one.target == *service);
         let is_overwritten = |path: &str| list_replaced_files(&memory.managed).any(|replaced| replaced == path);
 
+        let has_removed_neighbour = |leftover: &Leftover| {
+            let answer =
+                leftover.request_removed_neighbour().and_then(|one| facts.known_fields(&one).ok()?.text("status"));
+            answer.as_deref() == Some("0")
+        };
+
         let mut has_settings = false;
         let mut is_blocked = self.lasting_edits.iter().any(|edit| find_trigger(edit).is_some());
         for leftover in self.found.iter().filter(|one| !one.is_covered && exists(&*one.removal, facts)) {
@@ -185,7 +207,9 @@ impl Leftovers {
 
             has_settings |= leftover.origin == ManagedOrigin::Made;
             is_blocked |= match leftover.origin {
-                ManagedOrigin::Made => leftover.kept.is_some() || trigger.final_reason.is_some(),
+                ManagedOrigin::Made => {
+                    leftover.kept.is_some() || trigger.final_reason.is_some() || has_removed_neighbour(leftover)
+                }
                 ManagedOrigin::Found => is_overwritten(path),
             };
         }
