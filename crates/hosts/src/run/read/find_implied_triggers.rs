@@ -47,8 +47,13 @@ fn list_unselected_services(runner: &HostRunner, planned_node: &PlannedNode) -> 
     let is_unselected =
         |name: &&String| !runner.options.modules.contains(*name) && !context.modules.stays_with_ansible(name);
 
+    // This reads no secret, so a module without services never makes a store ask for its password.
+    let may_have_service = |name: &&String| {
+        context.modules.may_declare(entry, name, &desired.ssh_user, |all| all.iter().any(|one| is_service(&**one)))
+    };
+
     let mut services = Vec::new();
-    for name in entry.modules.iter().filter(is_unselected) {
+    for name in entry.modules.iter().filter(is_unselected).filter(may_have_service) {
         let only = ModuleFilter::from([name.clone()]);
         if let Ok(state) = DesiredState::evaluate(entry, &context.modules, &context.vault, &desired.ssh_user, &only) {
             services.extend(state.resources().filter(|resource| is_service(&***resource)).cloned());

@@ -89,7 +89,7 @@ fn is_new_daemon(input: &ReviewInput<'_>, unit: &str) -> bool {
 /// True if a socket, a timer, another unit or a command may start it.
 fn has_other_starter(input: &ReviewInput<'_>, unit: &str) -> bool {
     let name = unit.trim_end_matches(".service");
-    let is_activator = |other: &String| other != unit && other.rsplit_once('.').is_some_and(|(stem, _)| stem == name);
+    let is_activator = |other: &str| other != unit && other.rsplit_once('.').is_some_and(|(stem, _)| stem == name);
 
     input.desired.resources().any(|resource| {
         let id = resource.id();
@@ -101,7 +101,10 @@ fn has_other_starter(input: &ReviewInput<'_>, unit: &str) -> bool {
         let names_unit = |(path, text): &(String, String)| {
             find_unit_of_path(path).is_some_and(|other| other != unit) && text.contains(unit)
         };
-        id.footprint().units.iter().any(is_activator) || resource.texts().iter().any(names_unit)
+        let is_other_unit = id.kind() == "unit" && is_activator(id.name());
+        is_other_unit
+            || id.footprint().units.iter().any(|other| is_activator(other))
+            || resource.texts().iter().any(names_unit)
     })
 }
 
