@@ -18,6 +18,7 @@ mod commands_on_nodes;
 mod competing_runs;
 mod connections;
 pub mod containers_on_nodes;
+mod cron_commands;
 mod databases_on_nodes;
 mod default_batches;
 mod dependent_nodes;

@@ -14,6 +14,7 @@ use super::starlark_mapping::StarlarkMapping;
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
 use crate::module::source_files::DiskFile;
+use crate::module::source_texts::{is_windows_script, read_as_text};
 use crate::module::wrong_declaration::WrongDeclaration;
 use crate::module::{ModuleConfig, ModuleInner, ResourceBuilder};
 use crate::resource::{FileContent, Resource};
@@ -104,6 +105,11 @@ impl ModuleContext {
         inner.read_source(&path, on_disk)
     }
 
+    /// The same for a file whose reader accepts only plain text.
+    pub fn read_text_source(&self, path: &str) -> Result<FileContent, Problem> {
+        read_as_text(&self.inner.files.display_path(&format!("files/{path}")), self.source(path)?)
+    }
+
     /// The files in a folder under `files/`, with their paths from that folder.
     pub fn read_source_folder(&self, folder: &str) -> Result<Vec<(String, FileContent)>, Problem> {
         self.reads.add(ConfigRead::Untracked);
@@ -131,6 +137,15 @@ impl ModuleContext {
 impl ModuleInner {
     /// `found` is the file at `path`, if it is on the disk.
     fn read_source(&self, path: &str, found: Option<DiskFile>) -> Result<FileContent, Problem> {
+        let content = self.read_source_bytes(path, found)?;
+        if is_windows_script(path, &content) {
+            read_as_text(&self.files.display_path(path), content)
+        } else {
+            Ok(content)
+        }
+    }
+
+    fn read_source_bytes(&self, path: &str, found: Option<DiskFile>) -> Result<FileContent, Problem> {
         if let Some(found) = found {
             return self
                 .source_files

@@ -223,7 +223,8 @@ fn take_content<'v>(
         return Ok(Some(FileContent::Bytes(text.as_bytes().into())));
     }
     if let Some(source) = source {
-        return Ok(Some(context.source(&source).map_err(|p| add_call_place(p, args))?));
+        let content = if kind == "file" { context.source(&source) } else { context.read_text_source(&source) };
+        return Ok(Some(content.map_err(|p| add_call_place(p, args))?));
     }
     let Some(template) = template else { return Ok(None) };
     let vars = context.convert_template_vars(vars.filter(|vars| !vars.is_none()));

@@ -1,7 +1,7 @@
 //! `cron`: one job, as a file of its own in `/etc/cron.d`, or under BusyBox as a line in the file of its user.
 
 use super::ansible_jobs::{self, AnsiblePlace, WantedJobs, request_ansible_jobs};
-use super::cron_job::{CronJob, find_script_path};
+use super::cron_job::{CronJob, check_crontab, find_script_path};
 use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
 use super::job_user::{check_job_user, list_crontab_users, request_account};
 use super::private_file::PrivateFile;
@@ -56,7 +56,7 @@ const CROND: &str = "/usr/sbin/crond";
 #[derive(Debug)]
 struct CronResource {
     file: FileResource,
-    /// Has the command and its variables if they contain a secret, and is absent otherwise.
+    /// Has the command and its variables if they cannot stand in the crontab, and is absent otherwise.
     script: PrivateFile,
     /// The file as it would be without the script. Ansible's twins of the job are found by it.
     written_crontab: String,
@@ -82,7 +82,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     let written = if present && from.content.is_none() { Some(CronJob::read(from)?) } else { None };
     let mut job = written.clone();
     // Ansible must find its own line again, so that line stays as it is.
-    let script = job.as_mut().filter(|_| ansible_place.is_none()).and_then(|job| job.move_secrets_to_script(from));
+    let script = job.as_mut().filter(|_| ansible_place.is_none()).and_then(|job| job.move_to_script(from));
     let script_owner = job.as_ref().map_or("root", |job| &job.user);
     let script = PrivateFile::build(from, &find_script_path(from.name), script_owner, script)?;
 
@@ -95,6 +95,10 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         }
         (content, _) => content.clone(),
     };
+    if let Some(FileContent::Bytes(bytes)) = &content {
+        check_crontab(from, &String::from_utf8_lossy(bytes))?;
+    }
+
     let crontab_job = present.then(|| match &job {
         Some(job) => CrontabJob::new(&job.schedule, &job.user, &job.command, &job.list_settings()),
         None => Err("it has no files for several users: declare each job with `schedule` and `command`".to_owned()),

@@ -7,6 +7,9 @@ use suil_base::core::{Problem, shell};
 /// Variables that cron itself reads, so they must stay in its file.
 const SETTINGS_OF_CRON: &[&str] = &["MAILTO", "MAILFROM", "SHELL", "HOME", "CRON_TZ"];
 
+/// cron ignores a whole file that has a longer command.
+const LONGEST_COMMAND: usize = 998;
+
 #[derive(Clone)]
 pub(super) struct CronJob {
     pub schedule: String,
@@ -24,7 +27,7 @@ struct CronVariable {
     is_secret: bool,
 }
 
-/// The script of a job with secrets. It is not in `/etc/cron.d`, which the job's user may be unable to enter.
+/// The script of a job that cannot stand in the crontab. It is not in `/etc/cron.d`, which the job's user may be unable to enter.
 pub(super) fn find_script_path(job: &str) -> String {
     format!("/etc/suil-cron/{job}")
 }
@@ -54,22 +57,30 @@ impl CronJob {
         Ok(CronJob { schedule, user, command, variables: variables.collect::<Result<_, _>>()? })
     }
 
-    /// Returns the text of a script for the job's secrets, and makes the job run it. All users can read the command that cron starts.
-    pub fn move_secrets_to_script(&mut self, from: &ResourceAttributes<'_>) -> Option<String> {
+    /// Returns the text of a script for the job, and makes the job run it, if the job has a secret or cron would not run it as it is
+    /// written. All users can read the command that cron starts.
+    pub fn move_to_script(&mut self, from: &ResourceAttributes<'_>) -> Option<String> {
         let is_moved = |variable: &mut CronVariable| {
             let name = variable.name.trim();
             let is_of_shell = !name.contains(['.', '-']) && !name.starts_with(|c: char| c.is_ascii_digit());
-            variable.is_secret && is_of_shell && !SETTINGS_OF_CRON.contains(&name)
+            // Debian's cron drops the spaces at the end of a value, even within quotes.
+            let ends_in_space = variable.value.ends_with([' ', '\t']) && !variable.name.ends_with(' ');
+            (variable.is_secret || ends_in_space) && is_of_shell && !SETTINGS_OF_CRON.contains(&name)
         };
         let exports: String =
             self.variables.extract_if(.., is_moved).map(|variable| variable.format_export()).collect();
-        if exports.is_empty() && !from.secrets.has("command") {
+        if exports.is_empty() && !from.secrets.has("command") && self.fits_crontab() {
             return None;
         }
 
         let command = std::mem::replace(&mut self.command, format!(". {}", find_script_path(from.name)));
-        // cron would have removed this escape.
-        Some(format!("{exports}{}\n", command.replace("\\%", "%")))
+        Some(format!("{exports}{}\n", remove_percent_escapes(&command)))
+    }
+
+    /// Debian's cron makes one backslash of two, and cronie does not, so no escape is right for both.
+    fn fits_crontab(&self) -> bool {
+        let has_unclear_backslash = self.command.contains(r"\\") || self.command.ends_with('\\');
+        !has_unclear_backslash && shell::escape_for_cron(&self.command).len() <= LONGEST_COMMAND
     }
 
     /// The variables as `NAME=value`.
@@ -94,8 +105,8 @@ impl CronVariable {
                 .expected("expected NAME=value"));
         };
 
-        let quoted = quote_variable(value).ok_or_else(|| {
-            from.problem(&format!("`{name}` in `environment` begins with a quote, and has both kinds of quotes"))
+        let quoted = quote_variable(value, name.ends_with(' ')).ok_or_else(|| {
+            from.problem(&format!("`{name}` in `environment` needs quotes, but has both kinds of quotes"))
                 .about_attribute("environment")
                 .expected("expected only one kind, since cron has no escapes")
         })?;
@@ -111,11 +122,56 @@ impl CronVariable {
     }
 }
 
+/// People write `date +\%F` for cron, which removes that backslash.
+fn remove_percent_escapes(command: &str) -> String {
+    command.split(r"\\").map(|part| part.replace(r"\%", "%")).collect::<Vec<_>>().join(r"\\")
+}
+
+/// Checks the text of a whole file of `/etc/cron.d`. cron ignores all jobs of a file if it cannot read one of its lines.
+pub(super) fn check_crontab(from: &ResourceAttributes<'_>, crontab: &str) -> Result<(), Problem> {
+    for (number, line) in (1..).zip(crontab.lines()) {
+        check_crontab_line(line.trim_start()).map_err(|expected| {
+            from.problem(&format!("cron cannot read line {number} of its file")).expected(expected)
+        })?;
+    }
+    Ok(())
+}
+
+fn check_crontab_line(line: &str) -> Result<(), String> {
+    // cronie does not log a job whose line begins with a dash.
+    let job = line.strip_prefix('-').unwrap_or(line);
+    let schedule_words = match job.chars().next() {
+        None | Some('#') => return Ok(()),
+        Some('@') => 1,
+        Some('*' | '~' | '0'..='9') => 5,
+        Some(_) if line.contains('=') => return Ok(()),
+        Some(_) => return Err("expected a job, a comment or NAME=value".to_owned()),
+    };
+
+    let words = Vec::from_iter(job.split_whitespace().take(schedule_words + 1));
+    check_schedule(&words.get(..schedule_words).unwrap_or(&words).join(" "))?;
+
+    let command = words.iter().fold(job, |rest, word| rest.strip_prefix(word).unwrap_or(rest).trim_start());
+    if command.contains("+%") || command.contains("+'%") || command.contains("+\"%") {
+        return Err(r"expected `\%` for each `%`, as in `date +\%F`: cron ends a command at a `%`".to_owned());
+    }
+    match command.len() {
+        0 => Err("expected a user and a command after the schedule".to_owned()),
+        1..=LONGEST_COMMAND => Ok(()),
+        _ => Err(format!("expected a command of at most {LONGEST_COMMAND} bytes; put a longer one in a script")),
+    }
+}
+
 /// cron ignores an empty value, and the whole file if a value goes on after its closing quote. A value that is in quotes as a
-/// whole stays as it is.
-fn quote_variable(value: &str) -> Option<String> {
+/// whole stays as it is. In `NAME = value`, the space belongs to the sign.
+fn quote_variable(value: &str, has_spaced_sign: bool) -> Option<String> {
     let Some(quote) = value.trim().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
-        return Some(if value.is_empty() { "\"\"" } else { value }.to_owned());
+        let is_trimmed_by_cron = value.is_empty() || value.trim() != value && !has_spaced_sign;
+        let quote = if value.contains('"') { '\'' } else { '"' };
+        return match is_trimmed_by_cron {
+            true => (!value.contains(quote)).then(|| format!("{quote}{value}{quote}")),
+            false => Some(value.to_owned()),
+        };
     };
     let other = if quote == '"' { '\'' } else { '"' };
     match value.matches(quote).count() == 2 && value.trim_end().ends_with(quote) {
