@@ -44,6 +44,8 @@ suil_quit=
 suil_taken=
 suil_unfinished=
 suil_ended=
+managed_notes=
+journal_marker=
 
 # Ends the session, after the end of input, a signal or an error.
 suil_leave() {
@@ -69,12 +71,17 @@ suil_leave() {
 	! need suil_finish_services || suil_finish_services </dev/null >/dev/null 2>&1
 	suil_unstage
 	managed_recover "$suil_folder" 2>/dev/null
+	[ "$suil_own" != 0 ] || managed_keep_unsaved "$suil_folder" 2>/dev/null
 	if [ -n "${journal_own:-}" ]; then
 		[ -e "$journal_own/closed" ] || journal_close </dev/null >/dev/null
 		for suil_old in "/var/lib/suil-attributes-$$"-*; do [ ! -d "$suil_old" ] || rm -rf -- "$suil_old"; done
 		[ "$suil_folder" != "$suil_ended" ] || rm -rf -- "$journal_own"
+	elif [ -n "${journal_marker:-}" ] && suil_owns; then
+		# The run has ended before its first operation.
+		journal_mark reverted
 	fi
-	! suil_owns || rm -rf -- "$suil_locked"
+	suil_owns || suil_locked=
+	[ -z "${managed_notes:-}$suil_locked" ] || rm -rf -- ${managed_notes:+"$managed_notes"} ${suil_locked:+"$suil_locked"}
 	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || rm -rf -- "$suil_folder"
 	exit 0
 }
@@ -513,6 +520,7 @@ suil_lives() {
 
 # Removes the remains of killed sessions, only in places where other users cannot create a folder.
 suil_sweep() {
+	managed_replay_notes 2>/dev/null
 	[ "$suil_own" = 0 ] || return 0
 	for suil_old in /run/suil-* /run/user/0/suil-* /var/lib/suil-*; do
 		# The file is empty while its session is creating the folder.
@@ -544,7 +552,7 @@ suil_sweep() {
 		# shellcheck disable=SC1091
 		[ ! -f "$suil_old/staged" ] || . "$suil_old/staged"
 		managed_recover "$suil_old" 2>/dev/null
-		rm -rf -- "$suil_old"
+		[ -s "$suil_old/managed" ] || rm -rf -- "$suil_old"
 	done
 }
 

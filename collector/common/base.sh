@@ -220,8 +220,14 @@ open_entry() {
     esac
 }
 
+# note_staged PATH: lets the next session remove this temporary path after a crash. See managed-notes.sh.
+note_staged() {
+    [ -z "${managed_notes:-}" ] || printf '!\t%s\n' "$1" 2>/dev/null >>"$managed_notes" || :
+}
+
 # stage_file PATH: creates an empty file with mode 0600, and opens it as 9.
 stage_file() {
+    note_staged "${PWD%/}/${1#./}"
     umask 077
     set -C
     command exec 9>"$1" && [ -f /proc/self/fd/9 ] && stage_status=0 || stage_status=1
@@ -403,6 +409,7 @@ put_link() {
     put_staged=${PWD%/}/${entry#./}.suil-$$
     trap 'rm -f -- "$put_staged"' EXIT
     trap 'exit 1' HUP INT TERM
+    note_staged "$put_staged"
     ln -s -- "$1" "$entry.suil-$$"
     mv -fT -- "$entry.suil-$$" "$entry" 2>/dev/null || ln -sfn -- "$1" "$entry"
     label "$2"

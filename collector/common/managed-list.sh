@@ -63,7 +63,11 @@ managed_content() {
 # managed_later: as managed_after, but only notes the changes in the session's private folder. So the list is written
 # once for many quick operations.
 managed_later() {
-    { [ -s "$suil_folder/managed-node" ] && printf %s "$managed_new" >>"$suil_folder/managed"; } 2>/dev/null || managed_after
+    if managed_defer; then managed_note "$managed_new"; else managed_after; fi
+}
+
+managed_defer() {
+    { [ -s "${suil_folder:-/dev/null}/managed-node" ] && printf %s "$managed_new" >>"$suil_folder/managed"; } 2>/dev/null
 }
 
 # managed_recover FOLDER: at the end of a session. If a step was killed, the paths that it has made so far count as well.
@@ -81,29 +85,30 @@ managed_recover() {
 managed_flush() (
     [ -s "$1/managed" ] && IFS= read -r managed_node <"$1/managed-node" || exit 0
     # A full disk may have left a part of the last line.
-    managed_new=$(grep -E '	(made|found|gone)$' -- "$1/managed")$lib_newline || exit 0
-    managed_store
-    # Otherwise the next attempt has them again.
-    [ -n "$managed_is_lost" ] || true >|"$1/managed"
+    if managed_new=$(grep -E '	(made|found|gone)$' -- "$1/managed")$lib_newline; then managed_store || exit 0; fi
+    true >|"$1/managed"
 )
+
+# managed_keep_unsaved FOLDER: moves the changes that the list had no room for out of a session's folder. A later session tries again.
+managed_keep_unsaved() {
+    [ ! -s "$1/managed" ] || { mkdir -m 700 -- "$1-list" && cp -- "$1/managed" "$1/managed-node" "$1/owner" "$1-list"; }
+}
 
 # managed_after: writes the list. An entry with `made` does not change if the resource is found again.
 managed_after() {
+    managed_note "$managed_new"
     managed_flush "${suil_folder:-/dev/null}"
-    managed_store
+    # The operation has succeeded, so a failure here does not fail it.
+    managed_store || managed_defer || :
+    managed_new=''
 }
 
 managed_store() {
     managed_place
-    managed_is_lost=''
-    if [ -z "$managed_file" ]; then return 0; fi
-    # The operation has succeeded. Without an entry, its resource counts as found, and suil never removes it.
-    if ! managed_write; then
-        managed_is_lost=yes
-        rm -f -- "$managed_file.new"
-        printf '%s\n' "cannot write $managed_file" >&2
-    fi
-    managed_new=''
+    if [ -z "$managed_file" ] || managed_write; then return 0; fi
+    rm -f -- "$managed_file.new"
+    printf '%s\n' "cannot write $managed_file" >&2
+    return 1
 }
 
 # managed_merge: prints the list with the changes of managed_new. Lists have thousands of lines, too many for the shell.

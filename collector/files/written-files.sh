@@ -10,6 +10,7 @@ write_files_in() {
     trap 'cd / && rm -rf -- "$write_staged"' EXIT
     trap 'exit 1' HUP INT TERM
     [ -z "${suil_folder:-}" ] || printf 'rm -rf -- %s\n' "$3" >>"$suil_folder/staged"
+    note_staged "$write_staged"
     mkdir -m 700 -- "$write_staged" && go_to "$write_staged" || exit 1
     # The owner of FOLDER can exchange the new folder, but not for one of root, and cannot move it out of FOLDER.
     # shellcheck disable=SC3067 # dash, bash and busybox know -O
@@ -89,7 +90,8 @@ put_entries() {
     [ ! -s ../records ] || journal_write "$(cat ../records)$lib_newline"
     managed_new=$(cat ../listed)$lib_newline
     cat ../claims 2>/dev/null >>"$managed_claims" || :
-    sync -f . 2>/dev/null || sync
+    [ -z "${managed_notes:-}" ] || sed "s/^/?$fact_tab/" ../claims 2>/dev/null >>"$managed_notes" || :
+    sync -f . ${managed_notes:+"$managed_notes"} 2>/dev/null || sync
     if ! mv -f -- "$@" ../..; then
         for write_name; do [ -e "$write_name" ] || mv -- "../../$write_name" .; done
         exit 1

@@ -87,6 +87,7 @@ journal_put_link() {
 journal_enter_staging() {
     go_to "$1" && journal_staged=${PWD%/}/.suil-undo && rm -rf -- ./.suil-undo && mkdir -m 700 ./.suil-undo || exit 1
     trap 'go_beside "$journal_staged" && rm -rf -- ./.suil-undo' EXIT
+    note_staged "$journal_staged"
     trap 'exit 1' HUP INT TERM
 
     go_to "$journal_staged" || exit 1

@@ -60,6 +60,7 @@ fn list_notes(node: &str, status: &NodeStatus) -> Vec<String> {
     }
     notes.extend(status.lacking_run.iter().map(|run| format!("not in this checkout: {}", run.describe())));
     notes.extend(status.undone_run.iter().map(|id| format!("the later run {id} was undone")));
+    notes.extend(status.unfinished_undo.iter().map(|id| format!("the undo of run {id} has not finished")));
     notes.extend(
         status
             .unrecorded_run
@@ -114,6 +115,7 @@ fn describe_node(result: &NodeResult<NodeStatus>) -> PlainValue {
         ("ahead", status.distance.map(|(ahead, _)| ahead).into()),
         ("behind", status.distance.map(|(_, behind)| behind).into()),
         ("undone_run", status.undone_run.clone().into()),
+        ("unfinished_undo", status.unfinished_undo.clone().into()),
         ("unrecorded_run", status.unrecorded_run.as_ref().map(|run| run.id.clone()).into()),
         ("unproven_run", status.unproven_run.clone().into()),
         ("hold", status.hold.as_ref().map(PlainValue::from_serialize).into()),

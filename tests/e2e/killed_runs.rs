@@ -140,3 +140,51 @@ def resources(config):
     assert_eq!(run_on_node("debian3", "ls /etc/ssh/sshd_config.d | grep shut || echo none"), "none\n");
     workspace.suil(&["facts", "--node", "debian3"]).expect(0);
 }
+
+fn declare_links(workspace: &FleetWorkspace, count: usize) {
+    let link = |number| format!("  link /srv/l{number}: {{target: /etc/hostname}}\n");
+    let links: String = (0..count).map(link).collect();
+    workspace.role(&format!("modules: [resources]\nresources:\n  file /etc/kept: {{content: a}}\n{links}"));
+}
+
+fn prune_links(workspace: &FleetWorkspace) {
+    declare_links(workspace, 0);
+    workspace.suil(&["apply", "--node", "debian1", "--confirm", "--prune"]).expect(0);
+    assert_eq!(run_on_node("debian1", "ls -A /srv /var/lib/suil | grep -E '^l|unlisted' || :"), "");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_prune_removes_what_a_run_has_made_before_a_crash() {
+    for reached in [0, 20, 120] {
+        let workspace = FleetWorkspace::new(&["debian1"]);
+        declare_links(&workspace, 300);
+        let crash = format!("until [ -L /srv/l{reached} ]; do :; done; exec systemctl reboot -ff");
+        run_on_node("debian1", &format!("touch /run/booted; systemd-run -q sh -c '{crash}'"));
+
+        workspace.apply("debian1", 1);
+        crate::common::fleet::wait_for_sshd("debian1");
+        assert!(!file_exists("debian1", "/run/booted"));
+        workspace.apply("debian1", 0);
+        assert_eq!(run_on_node("debian1", "ls -A /srv | grep -c ^l"), "300\n");
+        prune_links(&workspace);
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_run_says_that_a_full_disk_keeps_it_from_recording_what_it_has_made() {
+    let workspace = FleetWorkspace::new(&["debian1"]);
+    run_on_node("debian1", "mkdir -p /var/lib/suil && mount -t tmpfs -o size=1m,mode=700 small /var/lib/suil");
+    declare_links(&workspace, 1);
+    workspace.apply("debian1", 0);
+
+    run_on_node("debian1", "! cat /dev/zero >/var/lib/suil/filler");
+    declare_links(&workspace, 3);
+    let ran = workspace.apply("debian1", 0);
+    assert!(ran.stderr.contains("a prune may not remove it"), "{}", ran.stderr);
+
+    run_on_node("debian1", "rm /var/lib/suil/filler");
+    workspace.apply("debian1", 0);
+    prune_links(&workspace);
+}

@@ -186,7 +186,7 @@ fact_path_answer() {
 # fact_path_content PATH WANT
 fact_path_content() {
     case $2 in
-    +) fact_most=1048576 ;;
+    +) fact_most=10485760 ;;
     =* | "$fact_sum") return 0 ;;
     *) fact_most=65536 ;;
     esac

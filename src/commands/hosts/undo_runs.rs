@@ -117,22 +117,32 @@ fn select_run_and_nodes(
         has_later_rounds: true,
         force: options.force,
         forgets: options.forget,
+        stopped_run: None,
     };
     let mut selected = options.selection.select_nodes(loaded)?;
+    let history = RunHistory::open(loaded.workspace.root())?;
     if options.run.is_none() && !options.chooses_nothing() {
-        return Ok((choice, selected));
+        // The journals of the nodes are enough for an undo, so a damaged record does not stop it.
+        let unplanned_run = suil_hosts::run::record::planning_note::read_planning_note(loaded.workspace.root());
+        let stopped_run = unplanned_run.or_else(|| history.find_stopped_run().ok().flatten());
+        return Ok((UndoChoice { stopped_run, ..choice }, selected));
     }
 
-    let history = RunHistory::open(loaded.workspace.root())?;
-    let name = match &options.run {
-        Some(name) => name,
-        None => {
+    let name = &match (&options.run, history.find_stopped_run().ok().flatten()) {
+        (Some(name), _) => name.clone(),
+        (None, Some(stopped)) => stopped.id,
+        (None, None) => {
             let no_run = || Problem::usage("this clone has no run that is left to undo").help(HOW_TO_CHOOSE);
-            &history.find_newest_change()?.ok_or_else(no_run)?.id
+            history.find_newest_change()?.ok_or_else(no_run)?.id.clone()
         }
     };
     let record = match history.find(name) {
         Ok(record) => record,
+        Err(_) if loaded.workspace.has_node(name) => {
+            return Err(Problem::usage(format!("`{name}` is a node, not a run"))
+                .help(format!("did you mean `--node {name}`?"))
+                .into());
+        }
         Err(_) if !history.all().iter().any(|run| run.id.starts_with(name)) => {
             return Ok((choice, selected));
         }

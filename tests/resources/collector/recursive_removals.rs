@@ -10,6 +10,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("fetch/unpack.sh", "xargs -0r rm -f --"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
+    ("session.sh", "rm -rf -- ${managed_notes:+"),
+    ("common/managed-notes.sh", "*.suil-*) rm -rf"),
     ("services/container.sh", "rm -rf -- \"$container_folder\""),
     ("undo/paths.sh", "rm -rf -- \"$journal_file\""),
     ("undo/restore-paths.sh", "rm -rf -- ./.suil-undo"),

@@ -42,6 +42,12 @@ impl NodeSession {
         self.has_journal = true;
     }
 
+    /// If the session ends with the lock but without a journal, the node gets a marker with this name. It takes no round trip.
+    pub async fn prepare_marker(&mut self, name: &str) {
+        self.load_functions(&["journal_mark"]).await;
+        self.load_text(&format!("journal_marker={}", suil_base::core::shell::quote(name))).await;
+    }
+
     /// Removes what the session knows about the steps of a closed journal, so that another plan can use the same ids.
     pub async fn leave_journal(&mut self) {
         self.load_text("rm -rf -- \"$journal_own\" \"$suil_folder\"/service-* \"$suil_folder/halt\"").await;

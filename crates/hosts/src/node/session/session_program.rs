@@ -195,7 +195,7 @@ mod tests {
         assert_eq!(words.filter(|word| names.contains(word)).collect::<BTreeSet<&str>>(), BTreeSet::new());
     }
 
-    /// These are sent by `send_job_of_steps`, `load_guard`, `open_journal` and with `outlive`. A further one would be missing.
+    /// These are sent by `send_job_of_steps`, `load_guard`, `open_journal`, `prepare_marker` and with `outlive`. A further one would be missing.
     #[test]
     fn the_session_program_names_only_functions_for_changes_that_are_sent_in_time() {
         let names: BTreeSet<&str> =
@@ -205,7 +205,7 @@ mod tests {
         let named = Vec::from_iter(words.filter(|word| names.contains(word)).collect::<BTreeSet<&str>>()).join(" ");
         assert_eq!(
             named,
-            "do_work journal_close suil_end_watches suil_finish_services suil_has_open_services suil_run_steps suil_undo"
+            "do_work journal_close journal_mark suil_end_watches suil_finish_services suil_has_open_services suil_run_steps suil_undo"
         );
     }
 

@@ -58,6 +58,8 @@ pub(super) struct JournalStep {
     pub builds_on: Option<BTreeSet<ResourceId>>,
     /// The files of its scripts that an earlier undo has run.
     pub ran: BTreeSet<String>,
+    /// The entries that it has taken from the list of what suil has made.
+    pub dropped_entries: Vec<ResourceId>,
 }
 
 /// The service of an operation.
@@ -245,6 +247,7 @@ impl JournalStep {
                 credential: credential.to_owned(),
                 account: (account != "-").then(|| account.to_owned()),
             }),
+            ["list", kind, name, "made"] => self.dropped_entries.push(ResourceId::new(kind, name)),
             ["ran", file] => drop(self.ran.insert(file.to_owned())),
             _ => {}
         }

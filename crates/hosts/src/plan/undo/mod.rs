@@ -16,14 +16,16 @@ mod restore_states;
 mod restore_units;
 mod run_steps;
 mod staying_mounts;
+mod undo_memory;
 mod undo_order;
 
 pub use journal_report::JournalReport;
 pub use journal_runs::{JOURNAL_VERSION, JournalListing, JournalRun, MarkerReason, RunMarker};
-pub use newest_run::{NewestRun, NodeDecision, RunChoice};
+pub use newest_run::{NewestRun, NodeDecision, RunChoice, StoppedRun};
 pub use partial_undo::{PartialUndo, UndoRequest};
 pub use path_operations::TextRequest;
 pub use run_steps::{RunStep, StepId};
+pub use undo_memory::UndoMemory;
 
 use super::Operation;
 use super::health::HealthReading;
@@ -335,6 +337,7 @@ impl<'a> UndoPlanner<'a> {
             self.plan.texts.extend(draft.text.map(|text| (index + 1, text)));
         }
 
+        self.add_memory();
         self.plan.summary.stays = self.remainders.drain(..).map(|(_, thing, why)| (thing, why)).collect();
         self.plan.summary.stays.sort();
         self.plan.summary.stays.dedup();

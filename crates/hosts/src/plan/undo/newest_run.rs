@@ -4,6 +4,16 @@ use super::{JournalRun, MarkerReason, RunMarker, add_first_notes};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Advice, CollectMap, NextCommand, Problem, Problems, problem::ProblemKind};
 
+/// An apply that was killed or interrupted. A node that it has not locked knows nothing of it.
+#[derive(Clone, Debug)]
+pub struct StoppedRun {
+    pub id: String,
+    /// In seconds since 1970.
+    pub started: i64,
+    /// The nodes for which it had operations.
+    pub nodes: std::collections::BTreeSet<String>,
+}
+
 /// The end of one node's journal.
 #[derive(Clone, Debug, Default)]
 pub struct NewestRun {

@@ -4,7 +4,7 @@ use super::memory_entry::EntryLines;
 use super::{
     AppliedNote, AppliedRun, ApplyResult, ManagedList, ManagedOrigin, NodeEnvironment, NodeMakeup, PendingCause,
     PublicLines, RememberedEdit, RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark,
-    UndoneValues, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
+    UndoneValues, UnfinishedUndo, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
 };
 use crate::resource::ResourceId;
 use std::collections::BTreeMap;
@@ -26,6 +26,7 @@ pub struct NodeMemory {
     pub undone_runs: Vec<StoredEntry<UndoMark>>,
     pub undone_values: Vec<StoredEntry<UndoneValues>>,
     pub undo_authors: Vec<StoredEntry<UndoAuthor>>,
+    pub unfinished_undos: Vec<StoredEntry<UnfinishedUndo>>,
     /// By subject, the oldest first. An undo or a new name of the node may leave several.
     pub notes: BTreeMap<String, Vec<StoredEntry<AppliedNote>>>,
     /// By cause.
@@ -70,6 +71,7 @@ impl NodeMemory {
             undone_runs: lines.take(&mut list),
             undone_values: lines.take(&mut list),
             undo_authors: lines.take(&mut list),
+            unfinished_undos: lines.take(&mut list),
             notes: group_entries(lines.take(&mut list), |note: &AppliedNote| note.subject.clone()),
             triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
             pending_causes: lines.take(&mut list),
@@ -102,6 +104,11 @@ impl NodeMemory {
     /// True if the list has neither resources nor entries.
     pub fn has_empty_list(&self) -> bool {
         self.managed.iter().next().is_none() && !self.has_entries()
+    }
+
+    /// True if only releases before 0.3.0 have applied the node.
+    pub fn is_of_older_release(&self) -> bool {
+        !self.has_empty_list() && self.list_runs().all(|run| run.old_rights.is_none())
     }
 
     pub fn has_entries(&self) -> bool {

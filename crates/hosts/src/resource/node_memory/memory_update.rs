@@ -81,6 +81,10 @@ impl MemoryUpdate {
         self.change_trigger(TriggerChange { module: module.to_owned(), id: id.to_owned(), pending: None });
     }
 
+    pub fn has_trigger(&self, module: &str, id: &str) -> bool {
+        self.triggers.iter().any(|change| change.module == module && change.id == id && change.pending.is_some())
+    }
+
     fn change_trigger(&mut self, change: TriggerChange) {
         self.triggers.retain(|earlier| earlier.module != change.module || earlier.id != change.id);
         self.triggers.push(change);
@@ -143,6 +147,13 @@ impl MemoryUpdate {
             }
         }
         [entries, claims]
+    }
+
+    /// The script that notes on the disk which resources the coming operations create; empty if there are none.
+    pub fn to_intent_script(&self) -> String {
+        let made = self.list_changes().filter(|(_, origin, _)| *origin == ManagedOrigin::Made.word());
+        let lines: String = made.map(|(key, _, path)| format!("{key}\t{path}\n")).collect();
+        if lines.is_empty() { lines } else { format!("managed_intend {}\n", shell::quote(&lines)) }
     }
 
     /// Each change as the node reads it: kind and name, the origin, and the path or nothing.

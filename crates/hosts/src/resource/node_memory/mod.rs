@@ -11,6 +11,8 @@
 //!
 //! Tabs separate the words of a line. NODE is the machine's name in the data, because two workspaces may manage one machine.
 //!
+//! While a run changes the node, `unlisted-SESSION` has what a crash must not lose: see `collector/common/managed-notes.sh`.
+//!
 //! The [`NodeHold`] lies beside them in `hold`, and is read by itself.
 //!
 //! The record of installations is no part of it. `collector/packages/installations.sh` writes that, and only removals and takeovers read it.
@@ -61,4 +63,4 @@ pub use remembered_edit::RememberedEdit;
 pub use remembered_trigger::RememberedTrigger;
 pub use setup_command::SetupCommand;
 pub use stored_words::{build_node_key, escape_word, unescape_word};
-pub use undone_change::{UndoAuthor, UndoneValues};
+pub use undone_change::{UndoAuthor, UndoneValues, UnfinishedUndo};

@@ -29,6 +29,18 @@ pub struct UndoAuthor {
     pub clone: String,
 }
 
+/// `suil undo` writes this entry before its first operation. Its end removes the entry, and so does a complete apply.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct UnfinishedUndo {
+    /// The id of the run that is being undone.
+    pub run: String,
+}
+
+impl JsonEntry for UnfinishedUndo {
+    const JSON_KIND: &str = "unfinished-undo";
+}
+
 impl UndoneValues {
     /// A digest keeps the entry short.
     pub fn name_subject(subject: &str) -> String {

@@ -2,6 +2,7 @@
 
 use crate::catalogue::NodeEntry;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget, ParkedSession};
+use crate::plan::undo::StoppedRun;
 use crate::plan::undo::{
     JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, TextRequest, UndoPlan,
 };
@@ -31,6 +32,8 @@ pub struct UndoChoice {
     pub force: bool,
     /// True if the runs are to be deleted. That includes damaged runs, and the runs under earlier names of the machine.
     pub forgets: bool,
+    /// Set if no run is named, and the last apply of this clone was stopped.
+    pub stopped_run: Option<StoppedRun>,
 }
 
 /// The end of each node's journal. It is also needed of a node whose undo cannot be planned.
@@ -100,8 +103,14 @@ async fn plan_undo(
 
     let undoable = found.as_ref().map(|plan| plan.summary.run.clone());
     markers.retain(|marker| undoable.as_ref().is_none_or(|run| marker.number > run.number));
-    markers.order_by_key(|marker| std::cmp::Reverse(marker.number));
     let node = session.node();
+    if let Some(StoppedRun { id, started, nodes }) = choice.stopped_run.as_ref().filter(|_| markers.is_empty())
+        && nodes.contains(node)
+        && undoable.as_ref().is_some_and(|run| (run.started, &run.id) < (*started, id) && run.id != *id)
+    {
+        markers.push(RunMarker { number: u64::MAX, reason: MarkerReason::Reverted, started: *started, id: id.clone() });
+    }
+    markers.order_by_key(|marker| std::cmp::Reverse(marker.number));
     newest_runs
         .lock()
         .unwrap_or_else(PoisonError::into_inner)

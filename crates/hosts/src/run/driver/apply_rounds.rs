@@ -8,6 +8,7 @@ use crate::plan::{NodePlan, RoleRules, Rollout, RolloutLimits, review::Decision}
 use crate::run::planning::environment_limits::count_failures;
 use crate::run::planning::second_plan::PlannedStates;
 use crate::run::record::lookup_record;
+use crate::run::record::planning_note::{remove_planning_note, write_planning_note};
 use crate::run::rounds::{AppliedRound, DeferredNode, FinishedRounds};
 use crate::run::{HostRunResult, NodeOutcome, PlannedRun, RunMode, RunRecorder, layer_runner};
 use std::collections::BTreeSet;
@@ -126,7 +127,16 @@ impl ApplyRound<'_> {
     /// Returns the nodes of the next round.
     fn run(mut self, selection: &NodeSelection) -> Result<NextNodes> {
         let driver = self.driver;
-        let mut round = self.plan(selection)?;
+        let remove_note = || {
+            if driver.options.mode == RunMode::Apply {
+                remove_planning_note(driver.context.workspace.root());
+            }
+        };
+        let mut round = self.plan(selection).inspect_err(|problems| {
+            if problems.iter().all(|problem| problem.kind != ProblemKind::Interrupted) {
+                remove_note();
+            }
+        })?;
         let mut more = Vec::from_iter(self.request.saved.map(|saved| ("saved", saved.to_plain_value())));
         if !round.waiting.is_empty() {
             more.push(("waiting", round.waiting.iter().map(DeferredNode::to_plain_value).collect()));
@@ -134,6 +144,9 @@ impl ApplyRound<'_> {
         let plan = &round.planned_run.plan;
         let nodes = Vec::from_iter(round.planned_run.summaries().map(|node| node.record.clone()));
         let recorder = driver.begin_record(&self.request.recorded_selection, plan, &nodes, &more)?;
+        if !driver.cancellation.is_requested() {
+            remove_note();
+        }
         self.frontend.show_plan(driver, &round)?;
         driver.frontend.warn(&self.warn_of_spared_nodes(&round.planned_run));
         match self.confirm(&mut round) {
@@ -168,6 +181,9 @@ impl ApplyRound<'_> {
         RoleRules::read(workspace, &planner.catalogue.entries, true)?;
         let prepared = planner.prepare()?;
         saved.map_or(Ok(()), |saved| saved.check_before(driver, &planner, &prepared))?;
+        if driver.options.mode == RunMode::Apply && driver.earlier_rounds.is_empty() {
+            write_planning_note(workspace.root(), planner.catalogue.entries.iter().map(|entry| &*entry.name))?;
+        }
         self.frontend.show_nodes(driver, &planner.catalogue)?;
         driver.frontend.warn(&planner.catalogue.warnings);
         if self.finished.outcomes().is_empty() {

@@ -93,6 +93,7 @@ impl MemoryWriter {
 
         !plan.operations.is_empty()
             || !self.upkeep.is_empty()
+            || !self.memory.unfinished_undos.is_empty()
             || !self.memory.list_runs().next().is_some_and(is_repeated)
     }
 
@@ -115,6 +116,9 @@ impl MemoryWriter {
 
         for entry in skipped.into_iter().filter_map(|id| self.causes.get(&id)).flatten() {
             update.forget(entry);
+        }
+        if !has_failed && self.run.modules.is_empty() {
+            self.memory.unfinished_undos.iter().for_each(|undo| update.forget(undo));
         }
         update
     }

@@ -25,6 +25,8 @@ pub struct NodeStatus {
     pub distance: Option<(usize, usize)>,
     /// The id of a later run that was undone.
     pub undone_run: Option<String>,
+    /// The id of a run whose undo has begun, and has not finished.
+    pub unfinished_undo: Option<String>,
     /// A later run by an older version of suil, which records no commit.
     pub unrecorded_run: Option<JournalRun>,
     pub unproven_run: Option<String>,
@@ -83,6 +85,7 @@ async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<N
         presence: last_apply.and_then(|run| checkout.find_work_of(run)),
         distance: last_apply.and_then(|run| checkout.count_distance(run)),
         undone_run: memory.list_runs().next().filter(|run| memory.is_undone(run)).map(|run| run.id.clone()),
+        unfinished_undo: memory.unfinished_undos.iter().map(|undo| undo.run.clone()).max(),
         unrecorded_run: names.iter().find_map(find_unrecorded),
         unproven_run: names.iter().find_map(find_unproven),
         hold: NodeHold::read(&facts),

@@ -1,8 +1,8 @@
 //! Finds out whether a plan repeats a change that someone has taken back with `suil undo`.
 
 use crate::plan::node_memory::{
-    AppliedNote, MemoryUpdate, NodeMemory, UndoAuthor, UndoneValues, WantedContent, digest_declaration,
-    name_path_subject, name_subject,
+    AppliedNote, MemoryUpdate, NodeMemory, StoredEntry, UndoAuthor, UndoneValues, UnfinishedUndo, WantedContent,
+    digest_declaration, name_path_subject, name_subject,
 };
 use crate::plan::{NewerRun, NodePlan, Operation, RepeatedChange};
 use crate::run::HostRunner;
@@ -106,10 +106,11 @@ pub(super) fn remember_rollbacks(
     update
 }
 
-/// The script with which `suil undo` says who has undone this run.
+/// The script with which `suil undo` says that it has finished, and who has undone this run.
 pub(crate) fn build_author_script(runner: &HostRunner, node: &str, run: &str) -> String {
     let mut update = MemoryUpdate::default();
     update.remember(&describe_author(runner, run));
+    update.forget(&StoredEntry::new(UnfinishedUndo { run: run.to_owned() }));
     update.to_script(node)
 }
 

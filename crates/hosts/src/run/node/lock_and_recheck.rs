@@ -3,8 +3,9 @@
 use super::journal::read_runs;
 use super::lock;
 use super::perform::pending_triggers;
-use crate::node::{NodeFacts, NodeFailureReason};
+use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::review::{Decision, evidence::PlanEvidence};
+use crate::plan::undo::JournalRun;
 use crate::plan::{CHANGED_SINCE_PLAN, NodePlan, Operation, crashing_units, node_memory::NodeHold};
 use crate::plan::{saved_plan::changed_inputs, secret_content};
 use crate::run::RunMode;
@@ -16,7 +17,7 @@ use crate::run::read::saved_nodes::describe_reading;
 use crate::run::{HostRunEvent, HostRunner};
 use std::time::Duration;
 use suil_base::core::Advice;
-use suil_base::core::{Problem, Problems, problem::ProblemKind};
+use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
 
 /// Older facts are always read again, whatever the run waited for: another node, a password, Terraform.
 const FRESH: Duration = Duration::from_secs(10);
@@ -32,11 +33,11 @@ pub(super) async fn lock_and_recheck(
 ) -> Result<(), Problem> {
     let report_phase = |phase| runner.observer.event(&HostRunEvent::Phase { node: &plan.node, phase });
 
-    let may_have_changed = match lock::lock_node(runner, &mut planned_node.session).await {
+    let may_have_changed = match lock_for_plan(runner, plan, &mut planned_node.session).await {
         Err(failure) if failure.reason == NodeFailureReason::Lost => {
             report_phase("connecting again");
             planned_node.session = planned_node.session.open_again().await?;
-            lock::lock_node(runner, &mut planned_node.session).await?;
+            lock_for_plan(runner, plan, &mut planned_node.session).await?;
             true
         }
         locked => locked? || waited || planned_node.read_at.is_none_or(|time| time.elapsed() > FRESH),
@@ -58,6 +59,15 @@ pub(super) async fn lock_and_recheck(
     } else {
         recheck_plan(runner, plan, planned_node).await
     }
+}
+
+/// From the lock on, an apply leaves a trace, so that an undo does not take the run before it for the newest one.
+async fn lock_for_plan(runner: &HostRunner, plan: &NodePlan, session: &mut NodeSession) -> Result<bool, NodeFailure> {
+    if runner.options.mode == RunMode::Apply && !plan.operations.is_empty() {
+        let (node, id, started) = (plan.node.clone(), runner.run_id.to_string(), clock::now().timestamp());
+        session.prepare_marker(&JournalRun { node, id, started, ..JournalRun::default() }.format_marker()).await;
+    }
+    lock::lock_node(runner, session).await
 }
 
 async fn recheck_undo(plan: &NodePlan, planned_node: &mut PlannedNode) -> Result<(), Problem> {

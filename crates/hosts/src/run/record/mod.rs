@@ -4,6 +4,7 @@ pub mod facts_folder;
 pub(crate) mod git_commit;
 pub mod lookup_record;
 pub mod merge_shards;
+pub mod planning_note;
 pub mod prune_records;
 pub(crate) mod run_event_log;
 pub mod run_history;

@@ -1,6 +1,7 @@
 //! Ends the journal of a run, and keeps the journal of a node within its limits.
 
 use crate::plan::node_memory::{MemoryUpdate, escape_word};
+use crate::plan::node_tools::{LIST_TOOL, lacks_tool};
 use crate::plan::undo::{JournalListing, explain_full_journal};
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
@@ -27,6 +28,7 @@ impl NodeRun<'_> {
     /// `unproven_script` replaces the record of the unproven runs.
     pub(crate) async fn close_journal(&mut self, unproven_script: &str) -> Result<(), Problem> {
         let mut script = managed_updates::build_closing_script(self) + MemoryUpdate::FLUSH;
+        script += "[ ! -s \"$suil_folder/managed\" ] || echo unlisted\n";
         if !unproven_script.is_empty() {
             script += &format!("{{\n{unproven_script}}} || echo forgotten\n");
         }
@@ -44,6 +46,11 @@ impl NodeRun<'_> {
             if !self.plan.lacks_journal {
                 self.warn(explain_full_journal(node));
             }
+        }
+        if output.stdout.lines().any(|line| line == "unlisted") && !lacks_tool(&self.planned_node.facts, LIST_TOOL) {
+            let what = format!("node `{node}` cannot record what this run has created, so a prune may not remove it");
+            let help = "free some space in /var/lib/suil, and run `suil plan` before the node restarts";
+            self.warn(Problem::warning(what).help(help));
         }
         if output.stdout.lines().any(|line| line == "forgotten") {
             let what = format!("node `{node}` cannot store the result of its checks, so the next run will not know it");

@@ -1,7 +1,7 @@
 //! Updates the node's list of managed resources with each operation.
 
 use crate::node::NodeFailureReason;
-use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory};
+use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory, UnfinishedUndo, escape_word};
 use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, removal, shared_content};
 use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
@@ -12,7 +12,7 @@ use crate::run::node::{ledger::OperationState, verdict::has_failed};
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::HashSet;
 use std::sync::Arc;
-use suil_base::core::{Mask, Problems};
+use suil_base::core::{Mask, Problems, shell};
 
 /// The change of the list for `operation`. The first operation of a run also adds resources in the data that the list
 /// does not have yet.
@@ -51,10 +51,37 @@ fn build_own_update(node_run: &NodeRun<'_>, operation: &Operation, mut update: M
     update
 }
 
+/// The script that notes the resources of these operations before they are created, so that a crash cannot make them foreign.
+pub(crate) fn build_intent_script<'a>(
+    node_run: &NodeRun<'_>,
+    operations: impl IntoIterator<Item = &'a Operation>,
+) -> String {
+    let mask = node_run.runner.context.vault.mask();
+    let mut update = MemoryUpdate::default();
+    for operation in operations {
+        update.join(operation.undo_memory.before.clone());
+
+        let public = operation.resources.iter().filter(|id| is_public(id, mask));
+        for resource in public.filter_map(|id| node_run.index.find_resource(id)) {
+            add_resource(&mut update, operation, resource);
+        }
+    }
+    update.to_intent_script()
+}
+
 /// The script with which the node remembers that the run has begun. It runs in the session's own shell.
 pub(crate) fn build_opening_script(node_run: &NodeRun<'_>) -> String {
-    let Some(memory) = &node_run.memory else { return String::new() };
-    format!("\n(\n{})", memory.build_opening().deferred_scripts(&node_run.plan.node).concat())
+    let node = &node_run.plan.node;
+    let update = match (&node_run.memory, &node_run.planned_node.undo) {
+        (Some(memory), _) => memory.build_opening().deferred_scripts(node).concat(),
+        (None, Some(undo)) if !node_run.is_automatic_undo => {
+            let mut update = MemoryUpdate::default();
+            update.remember(&UnfinishedUndo { run: undo.run.id.clone() });
+            update.to_script(node)
+        }
+        (None, _) => return String::new(),
+    };
+    format!("\nmanaged_open_notes {}\n(\n{update})", shell::quote(&escape_word(node)))
 }
 
 /// The script with which the node remembers the result of a run that had operations or checks.

@@ -33,6 +33,7 @@ impl<'a> NodeRun<'a> {
             step.action.to_mut().code = ActionCode::Script(script.clone());
         }
         step.before.push_str(&triggers.to_script(&self.planned_node.node));
+        step.before.push_str(&operation.undo_memory.before.deferred_scripts(&self.planned_node.node).concat());
         if may_take_long(operation) {
             step.before.push_str(MemoryUpdate::FLUSH);
         }
@@ -78,6 +79,7 @@ impl<'a> NodeRun<'a> {
     fn add_records(&self, step: &mut SessionStep<'_>, operation: &Operation, pending: &PendingTriggers) {
         let mut update = managed_updates::build_update(self, operation);
         update.join(pending.build_completion(operation));
+        update.join(operation.undo_memory.after.clone());
 
         let [before, after] = update.deferred_scripts(&self.planned_node.node);
         step.before.push_str(&before);
@@ -98,7 +100,7 @@ impl<'a> NodeRun<'a> {
 }
 
 /// True for a package, a command and the like. A power cut meanwhile must not lose the list entries of earlier operations.
-fn may_take_long(operation: &Operation) -> bool {
+pub(super) fn may_take_long(operation: &Operation) -> bool {
     !operation.module.is_empty()
         && operation.resources.iter().any(|id| matches!(id.footprint().reach, Reach::Node | Reach::Program))
 }

@@ -3,7 +3,8 @@
 
 use super::node_progress::{NodeProgress, StartedService};
 use super::pending_triggers::PendingTriggers;
-use super::write_files;
+use super::step_scripts::may_take_long;
+use super::{managed_updates, write_files};
 use crate::node::SessionStep;
 use crate::plan::{Operation, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
@@ -62,6 +63,7 @@ impl<'a> StepSequence<'a> {
         let requested = progress.pending.clone();
         let mut sequence = StepSequence { steps: Vec::new(), requested, ahead: progress.clone(), bytes: 0 };
         sequence.add_steps(node_run);
+        sequence.add_intents(node_run);
         // In a step, so that its output says if the list cannot be written. The next sequence follows a full one at once.
         let is_last = !sequence.is_full() || sequence.ahead.rest(node_run.plan).is_empty();
         if let Some((_, last)) = sequence.steps.last_mut().filter(|(_, last)| is_last && !last.after.is_empty()) {
@@ -89,6 +91,21 @@ impl<'a> StepSequence<'a> {
             self.add_verdicts(node_run, |_| operation.change.action.changes_packages());
         }
         self.add_verdicts(node_run, |_| true);
+    }
+
+    /// Quick steps share one wait for the disk. A package or a command ends such a group, since it may bring the paths of later steps.
+    /// An archive has the intents among its own files.
+    fn add_intents(&mut self, node_run: &NodeRun<'a>) {
+        let is_quick = |step: &PlanStep<'_>| !step.operations().iter().any(may_take_long);
+
+        for group in self.steps.chunk_by_mut(|(one, _), (next, _)| is_quick(one) && is_quick(next)) {
+            let creating = group.iter().filter(|(step, _)| matches!(step, PlanStep::Operation(_) | PlanStep::Files(_)));
+            let script =
+                managed_updates::build_intent_script(node_run, creating.flat_map(|(step, _)| step.operations()));
+            if let Some((_, first)) = group.first_mut() {
+                first.before.insert_str(0, &script);
+            }
+        }
     }
 
     /// True if the next operations are too many for a step without an archive.

@@ -2,6 +2,7 @@
 
 use super::recorded_outcome::{get_text, get_texts};
 use super::{RecordedOutcome, RunHistory, RunRecord};
+use crate::plan::undo::StoppedRun;
 use crate::run::RunMode;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, Problem};
@@ -11,6 +12,8 @@ pub struct LastApply<'a> {
     pub run: &'a RunRecord,
     pub has_failed: bool,
 }
+
+const INTERRUPTED_EXIT: i64 = 130;
 
 impl RunRecord {
     /// True for a `suil run` and a `suil undo`. Its record has no configs.
@@ -57,6 +60,28 @@ impl RunRecord {
 }
 
 impl RunHistory {
+    /// Returns the last run that was to change nodes, if that is an apply which was stopped.
+    pub fn find_stopped_run(&self) -> Result<Option<StoppedRun>, Problem> {
+        for run in self.all() {
+            let summary = run.summary()?;
+            let was_killed = summary.state == super::HostRunState::Unfinished;
+            let is_apply = summary.mode == RunMode::Apply.as_str();
+            if !(is_apply && was_killed || run.was_applied()?) {
+                continue;
+            }
+            if !is_apply || !was_killed && summary.exit != Some(INTERRUPTED_EXIT) {
+                return Ok(None);
+            }
+
+            let planned = run.outcomes()?.into_iter().filter(|(_, outcome)| outcome.planned > 0);
+            let nodes: BTreeSet<String> = planned.map(|(node, _)| node).collect();
+            if !nodes.is_empty() {
+                return Ok(Some(StoppedRun { id: run.id.clone(), started: run.started().timestamp(), nodes }));
+            }
+        }
+        Ok(None)
+    }
+
     /// The newest apply that may have changed a node, and that no undo from this clone has taken back.
     pub fn find_newest_change(&self) -> Result<Option<&RunRecord>, Problem> {
         let mut undone = BTreeSet::new();
