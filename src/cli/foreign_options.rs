@@ -1,7 +1,7 @@
 //! Hints for options and commands that users know from Ansible, Terraform and other tools.
 
 /// The foreign names, the option that a command needs for the hint to be true, and the hint.
-const HINTS: [(&[&str], &str, &str); 13] = [
+const HINTS: [(&[&str], &str, &str); 14] = [
     (&["--check", "-C", "--noop"], "dry-run", "`--dry-run` shows what would change, and changes nothing"),
     (&["--check", "-C", "--noop", "--dry-run"], "out", "leave it out: a plan changes nothing"),
     (&["--diff", "-D"], "prune", "leave it out: the plan always has the diffs"),
@@ -11,6 +11,7 @@ const HINTS: [(&[&str], &str, &str); 13] = [
         "node",
         "select nodes with `--node NODE` or `--role ROLE`, and narrow them with `--where` or `--exclude`",
     ),
+    (&["--all"], "node", "`--node '*'` selects all nodes"),
     (&["--tags", "-t"], "module", "select modules with `--module MODULE`"),
     (&["--extra-vars", "-e"], "node", "all values come from data/: set it in the file of the node or its role"),
     (&["--inventory", "-i"], "node", "nodes are files in data/; `suil init --from-ansible` converts an inventory"),

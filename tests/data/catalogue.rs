@@ -477,8 +477,8 @@ fn a_workspace_is_validated_whole() {
     let found = words(&validate_workspace(&sandbox.open().expect("workspace")).1);
     for want in [
         "modules/nginx/data/os/suse/15.yaml:1:1 unknown top-level key `nignx`",
-        "`data/modules/nignx.yaml` is for the module `nignx`, which does not exist",
-        "`data/role/web.yaml` does not match any layer",
+        "`data/modules/nignx.yaml` is not read: its path is misspelt",
+        "`data/role/web.yaml` is not read: its path is misspelt",
         "data/os/suse/15.yaml:1:",
         "data/roles/web.yaml:2:9 role `web` comes after `bd`",
         "data/roles/idle.yaml:2:12",

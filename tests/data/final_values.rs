@@ -117,17 +117,11 @@ fn a_wrong_tag_is_refused_at_its_place() {
 fn a_node_that_is_left_out_is_named() {
     for (data, wanted, words) in [
         (
-            "it: !LOOKUP {field: app.port}",
-            json!(["81"]),
-            "leaves out nodes `b` and `c`, because the value is a default",
-        ),
-        (
             "it: !LOOKUP {role: web, field: suil.address}",
             json!(["192.0.2.1"]),
             "`suil.address` of node `c` was never read",
         ),
         ("it: !LOOKUP {nodes: c, fields: {u: app.user}}", json!("!LOOKUP app.user"), "of node `c` was never read"),
-        ("it: !LOOKUP {role: apy, field: app.name, required: no}", json!([]), "role `apy` has no file"),
         ("it: !VALUE suil.address", json!("!VALUE suil.address"), "`suil.address` of node `r` was never read"),
     ] {
         let sandbox = create_sandbox(data);
@@ -222,10 +216,22 @@ fn diff_says_that_it_uses_stored_facts() {
 }
 
 #[test]
-fn an_item_that_loses_a_key_gets_a_warning() {
+fn an_item_that_loses_a_key_is_refused() {
     let sandbox = create_sandbox("it: [{port: 22, to: !VALUE suil.address6}]");
     sandbox.write("facts/r/suil.yaml", PROBE);
 
-    let warnings = sandbox.run(&["validate"]).expect(0).stderr;
-    assert!(warnings.contains("so `to` of this item has its default"), "{warnings}");
+    let errors = sandbox.run(&["validate"]).expect(1).stderr;
+    assert!(errors.contains("so `to` of this item would have its default"), "{errors}");
+}
+
+#[test]
+fn a_lookup_sees_defaults() {
+    assert_eq!(read_value(&create_sandbox("it: !LOOKUP {field: app.port}")), json!(["81", "80", "80"]));
+}
+
+#[test]
+fn a_lookup_of_a_role_that_does_not_exist_is_refused_even_if_it_may_be_empty() {
+    let sandbox = create_sandbox("it: !LOOKUP {role: apy, field: app.name, required: no}");
+    let errors = sandbox.run(&["validate"]).expect(1).stderr;
+    assert!(errors.contains("role `apy` has no file"), "{errors}");
 }

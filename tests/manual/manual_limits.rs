@@ -4,7 +4,7 @@ use regex::Regex;
 use std::path::Path;
 
 /// The first words of a row, the file that defines the constant, and the text before its value.
-const ROWS: [(&str, &str, &str); 31] = [
+const ROWS: [(&str, &str, &str); 35] = [
     ("size of a data file", "crates/base/src/data/yaml.rs", "const MAX_BYTES: usize = "),
     ("nesting in a data file", "crates/base/src/data/yaml.rs", "const MAX_DEPTH: usize = "),
     ("values expanded from aliases in a data file", "crates/base/src/data/yaml.rs", "const MAX_ALIASED: usize = "),
@@ -59,6 +59,22 @@ const ROWS: [(&str, &str, &str); 31] = [
         "chain of lookups that refer to each other",
         "crates/hosts/src/catalogue/lookup/lookup_cache.rs",
         "const DEEPEST: usize = ",
+    ),
+    (
+        "values that `!VALUE` adds to a node's data",
+        "crates/hosts/src/catalogue/lookup/own_value.rs",
+        "const MOST_VALUES: usize = ",
+    ),
+    ("result of one template", "crates/base/src/template/module_templates.rs", "const LARGEST_OUTPUT: usize = "),
+    (
+        "size of a file that `line`, `block`, `setting` or `replace` edits",
+        "collector/files/facts/path.sh",
+        "+) fact_most=",
+    ),
+    (
+        "command in a `cron` with a whole file",
+        "crates/hosts/src/resource/services/cron_job.rs",
+        "const LONGEST_COMMAND: usize = ",
     ),
 ];
 

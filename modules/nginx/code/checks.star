@@ -29,6 +29,8 @@ def check_site(site):
         (not site.root and not site.upstream and not answers_by_itself(site),
          "neither `root` nor `upstream`, expected one of them, or a `return` in `extra`"),
         (site.php and (site.upstream or not site.root), "`php`, expected `root` and no `upstream`"),
+        ("$" in (site.root or "") and [c for c in site.root.elems() if c <= " " or c in ";\"'#"],
+         "a `root` with `$`, expected no space, quote, `;` or `#` beside a variable of nginx"),
         (site.redirect_to_https and not site.certificate, "`redirect_to_https`, expected a `certificate`"),
         (has_acme and site.key, "the certificate `acme`, expected no `key`"),
         (site.certificate and not has_acme and not site.key, "a `certificate` and no `key`"),

@@ -173,12 +173,17 @@ fn drop_equal_parts(entry: &PlainValue, other: Option<&PlainValue>) -> PlainValu
 
 fn read_input(source: &Path) -> Result<Zeroizing<Vec<u8>>, Problem> {
     let (mut bytes, failed) = (Zeroizing::new(Vec::new()), |error| Problem::io("read", source, &error));
+    let too_large = || Problem::new("the list of nodes is larger than 256 MiB");
+    if std::fs::metadata(source).is_ok_and(|found| found.len() > LARGEST_INPUT) {
+        return Err(too_large());
+    }
+
     let input: Box<dyn Read> = match source == Path::new("-") {
         true => Box::new(std::io::stdin().lock()),
         false => Box::new(std::fs::File::open(source).map_err(failed)?),
     };
     match input.take(LARGEST_INPUT + 1).read_to_end(&mut bytes).map_err(failed)? as u64 > LARGEST_INPUT {
-        true => Err(Problem::new("the list of nodes is larger than 256 MiB")),
+        true => Err(too_large()),
         false => Ok(bytes),
     }
 }

@@ -44,7 +44,9 @@ pub fn validate_workspace(context: &CliContext) -> CliResult {
                 None | Some(0) => String::new(),
                 Some(count) => format!("; {} left to Ansible", format_count(count, "module")),
             };
-            format!("{size}: no problem{drafts}{skipped}{}\n", format_missing_os_layers(unprobed))
+            let result =
+                if problems.is_empty() { "no problem".to_owned() } else { format_count(problems.len(), "warning") };
+            format!("{size}: {result}{drafts}{skipped}{}\n", format_missing_os_layers(unprobed))
         }
         _ => String::new(),
     };

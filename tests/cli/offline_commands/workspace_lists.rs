@@ -205,7 +205,7 @@ fn files_that_no_node_can_read_are_named() {
     let unread = [
         ("data/modules/surf.yml", "its name ends in `.yml`", "rename it to `surf.yaml`"),
         ("data/nodes/kelp-03.YAML", "its name ends in `.YAML`", "rename it to `kelp-03.yaml`"),
-        ("data/os/Debian/12.yaml", "family `Debian`", "`debian`"),
+        ("data/os/Debian/12.yaml", "is misspelt", "`data/os/debian/12.yaml`"),
         ("data/os/debian/12.yml", "ends in `.yml`", "rename it to `12.yaml`"),
         ("data/os/debian/bookworm.yaml", "release `bookworm`", "such as `12`"),
         ("data/os/ubuntu/24.yaml", "family `ubuntu`", "`debian`"),
@@ -224,8 +224,8 @@ fn files_that_no_node_can_read_are_named() {
     }
     for command in ["validate", "nodes", "roles", "config"] {
         let left = sandbox.run(&[command]);
-        assert_eq!(left.status, 0, "{command}: {}", left.stderr);
-        let told: Vec<&str> = left.stderr.split("suil: warning: ").skip(1).collect();
+        assert_eq!(left.status, i32::from(command == "validate"), "{command}: {}", left.stderr);
+        let told: Vec<&str> = left.stderr.split("suil: ").skip(1).collect();
         assert_eq!(told.len(), unread.len(), "{command}: {}", left.stderr);
         for (path, why, help) in unread {
             let found = told

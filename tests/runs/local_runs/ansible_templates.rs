@@ -64,15 +64,14 @@ fn an_unset_field_is_missing_for_default_and_defined_in_both_dialects() {
 }
 
 #[test]
-fn printing_an_unset_field_is_a_warning_at_its_place() {
-    for (first, want) in [("", "x\n[None]\n"), ("template_dialect = \"ansible\"", "x\n[]\n")] {
+fn printing_an_unset_field_is_an_error_unless_ansible_prints_nothing() {
+    for (first, status, want) in [("", 1, "none"), ("template_dialect = \"ansible\"", 0, "x\n[]\n")] {
         let sandbox = build_workspace(first, "template = \"t.j2\"", "{{ b | default('x') }}\n[{{ b }}]\n");
-        let checked = sandbox.suil(&["validate"]);
-        let (text, messages) = apply(&sandbox);
-        assert_eq!((text.as_str(), checked.status), (want, 0));
-        for messages in [messages, checked.stderr] {
+        for ran in [sandbox.suil(&["validate"]), sandbox.apply(&["--confirm"])] {
+            let messages = ran.expect(status).stderr;
             assert!(messages.contains("`b` is not set") && messages.contains("templates/t.j2:2:5"), "{messages}");
         }
+        assert_eq!(sandbox.read_node_file("out"), want);
     }
 }
 

@@ -47,22 +47,22 @@ fn a_variable_is_judged_by_the_attribute_that_reads_it() {
 }
 
 #[test]
-fn content_and_commands_get_a_warning() {
-    for (entry, advice) in [
-        ("file @/a: {content: \"a\\nb={{ port }}\\n\"}", "`content: !TEXT`, and write `{vars.port}` in place of"),
-        ("file @/a: {content: \"{{ ansible_facts['hostname'] }}\"}", "write `content: !VALUE suil.hostname`"),
-        ("command a: {run: 'echo {{ suil.node }}', unless: 'true'}", "write `run: !TEXT \"echo {suil.node}\"`"),
-        ("file @/a:\n    content: |-\n      a\n      {{ port }}", "begin with `content: !TEXT |-`"),
-        ("file @/a: {content: 'p={vars.port}'}", "write `content: !TEXT \"p={vars.port}\"`"),
-        ("file @/a: {content: '{{ prot }}'}", "did you mean `{vars.port}`"),
-        ("file @/a: {content: p=!VALUE vars.port}", "write `content: !TEXT \"p={vars.port}\"`"),
-        ("file @/a: {source: a.j2}", "write `template: a.j2`"),
-        ("file @/a: {content: !FILE files/a.j2}", "write `template: a.j2`"),
+fn an_own_variable_in_content_or_a_command_is_an_error_and_a_doubtful_text_a_warning() {
+    for (entry, status, advice) in [
+        ("file @/a: {content: \"a\\nb={{ port }}\\n\"}", 1, "`content: !TEXT`, and write `{vars.port}` in place of"),
+        ("file @/a: {content: \"{{ ansible_facts['hostname'] }}\"}", 1, "write `content: !VALUE suil.hostname`"),
+        ("command a: {run: 'echo {{ suil.node }}', unless: 'true'}", 1, "write `run: !TEXT \"echo {suil.node}\"`"),
+        ("file @/a:\n    content: |-\n      a\n      {{ port }}", 1, "begin with `content: !TEXT |-`"),
+        ("file @/a: {content: 'p={vars.port}'}", 1, "write `content: !TEXT \"p={vars.port}\"`"),
+        ("file @/a: {content: '{{ prot }}'}", 0, "did you mean `{vars.port}`"),
+        ("file @/a: {content: p=!VALUE vars.port}", 1, "write `content: !TEXT \"p={vars.port}\"`"),
+        ("file @/a: {source: a.j2}", 0, "write `template: a.j2`"),
+        ("file @/a: {content: !FILE files/a.j2}", 0, "write `template: a.j2`"),
     ] {
         let sandbox = create_sandbox(&[entry]);
         sandbox.write("files/a.j2", "{{ port }}\n");
         for output in [sandbox.suil(&["validate"]), sandbox.apply(&["--dry-run"])] {
-            assert_says(&output.expect(0), &["warning", advice]);
+            assert_says(&output.expect(status), &[if status == 0 { "warning" } else { "!warning" }, advice]);
         }
     }
 }
@@ -70,8 +70,8 @@ fn content_and_commands_get_a_warning() {
 #[test]
 fn the_advised_line_gives_the_text_that_was_meant() {
     let sandbox = create_sandbox(&[r#"file @/a: {content: "a { \"{{ app }}:{{port}}\" {{ .Go }} }\n"}"#]);
-    let warning = sandbox.suil(&["validate"]).expect(0).stderr;
-    let (_, line) = warning.split_once("help: write `").expect("a line");
+    let error = sandbox.suil(&["validate"]).expect(1).stderr;
+    let (_, line) = error.split_once("help: write `").expect("a line");
 
     sandbox.resources(&[&format!("file @/a:\n    {}", line.trim_end().trim_end_matches('`'))]);
     assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
@@ -91,7 +91,7 @@ fn braces_of_other_programs_stay_silent() {
 }
 
 #[test]
-fn an_unread_variable_that_resembles_a_used_one_gets_a_warning() {
+fn an_unread_variable_that_resembles_a_used_one_is_refused() {
     let sandbox = NodeSandbox::new(&[]);
     sandbox.resources(&[
         "file @/a: {template: a.j2, mode: !VALUE vars.rights}\nvars: {cache_size: 1, dns1: a, rights: 0600}",
@@ -110,6 +110,6 @@ fn an_unread_variable_that_resembles_a_used_one_gets_a_warning() {
         ("unrelated", "!warning"),
     ] {
         sandbox.data(&format!("vars: {{{name}: 5}}\n"));
-        assert_says(&sandbox.apply(&["--dry-run"]).expect(0), &[advice]);
+        assert_says(&sandbox.apply(&["--dry-run"]).expect(i32::from(advice != "!warning")), &[advice]);
     }
 }

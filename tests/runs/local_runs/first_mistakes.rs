@@ -27,6 +27,15 @@ fn advice_is_written_in_yaml() {
         (&["package a", "package b"], "with a colon"),
         (&["file @/a: {template: templates/a.j2}"], "did you mean `a.j2`?"),
         (&["file @/a:", "  owner:root"], "a space after its colon"),
+        (&["folder /srv/a:"], "did you mean `directory`?"),
+        (&["service a: {restart_on: [/etc/a.conf]}"], "write `file /etc/a.conf`"),
+        (&["file ~/.bashrc:"], "write `/home/USER/.bashrc`"),
+        (&["file /a: {owner: 'www:web'}"], "`owner: www` and `group: web`"),
+        (&["user a: {comment: \"a\\tb\"}"], "contains a tab"),
+        (&["setting /a: {key: a, value: ' b'}"], "begins or ends with a space"),
+        (&["cron a: {content: '61 * * * * root true'}"], "for the minute"),
+        (&["cron a: {content: '* * * * * true'}"], "a user and a command"),
+        (&["cron a: {content: '0 3 * * * root tar cf $(date +%F).tar /etc'}"], "cron ends a command at a `%`"),
         (&["link @/a:"], "`target: …`"),
         (&["line @/missing: {line: a}"], "`create: yes`"),
     ] {
@@ -35,6 +44,8 @@ fn advice_is_written_in_yaml() {
     }
 
     assert_says(&sandbox.suil(&["apply", "site.yml"]).expect(64), &["`suil apply --role ROLE`"]);
+    assert_says(&sandbox.suil(&["plan", "--all"]).expect(64), &["`--node '*'`"]);
+    assert_says(&sandbox.suil(&["undo", NODE, "--dry-run"]).expect(64), &[&format!("`--node {NODE}`")]);
     sandbox.write("data/roles/server.yml", "modules: []\n");
     assert_says(&sandbox.suil(&["plan", "--role", "server"]).expect(1), &["rename `data/roles/server.yml`"]);
 }
@@ -46,12 +57,12 @@ fn a_plan_has_the_warnings_of_validate_about_its_nodes() {
     sandbox.write("data/common.yaml", &common);
     sandbox.write("data/all.yaml", "vars: {a: 1}\n");
     sandbox.write("data/sites/berlin.yaml", "vars: {a: 1}\n");
-    sandbox.write(&format!("data/nodes/{NODE}.yaml"), "site: berlni\n");
+    sandbox.write(&format!("data/nodes/{NODE}.yaml"), "site: berlin2\n");
 
     for command in [&["validate"][..], &["plan", "--node", NODE]] {
         assert_says(
             &sandbox.suil(command).expect(0),
-            &["`data/all.yaml` does not match", "has no role and no modules", "`data/sites/berlin.yaml` is not read"],
+            &["`data/all.yaml` does not match", "has no role and no modules", "did you mean `berlin`?"],
         );
     }
 }

@@ -21,11 +21,11 @@ fn a_command_is_visible_before_and_after_it_runs() {
 }
 
 #[test]
-fn data_that_nothing_reads_gets_a_warning() {
+fn data_that_nothing_reads_is_refused() {
     let sandbox = NodeSandbox::new(&[]);
     sandbox.write("data/roles/demo.yaml", "modules: []\nmotd: {text: hello}\n");
     for ran in [sandbox.suil(&["validate"]), sandbox.apply(&["--dry-run"])] {
-        assert_says(&ran.expect(0), &["`motd` has no effect", "data/roles/demo.yaml:2:1"]);
+        assert_says(&ran.expect(1), &["`motd` has no effect", "data/roles/demo.yaml:2:1"]);
     }
 
     for reader in ["role: demo\nmodules: [motd]\n", "modules: []\nvars: {texts: !LOOKUP {field: motd.text}}\n"] {

@@ -50,6 +50,11 @@ pub trait FileTree: Send + Sync + Debug {
 
     /// The path on this machine, for files that are too big to read into memory; `None` if the file is not on the disk.
     fn real_path(&self, path: &str) -> Option<PathBuf>;
+
+    /// The files on this machine that [`FileTree::read`] has read so far.
+    fn list_read_files(&self) -> Vec<PathBuf> {
+        Vec::new()
+    }
 }
 
 /// Adds the name of the revision to problems that have no place.

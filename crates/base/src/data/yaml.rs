@@ -15,8 +15,6 @@ mod stored_secret_tag;
 mod syntax;
 mod variable_files;
 
-pub use misleading_characters::name_invisible_character;
-
 pub use variable_files::is_variable_file;
 
 use super::TaggedValue;

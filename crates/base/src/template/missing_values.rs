@@ -27,7 +27,7 @@ pub fn collect_edits(text: &str, syntax: &SyntaxConfig) -> Vec<TemplateEdit> {
 }
 
 /// True if the token is a variable.
-fn starts_expression(tokens: &[JinjaToken], at: usize) -> bool {
+pub fn starts_expression(tokens: &[JinjaToken], at: usize) -> bool {
     let is_name = |token: &JinjaToken| {
         token.kind == JinjaTokenKind::Word && !token.text.starts_with(char::is_numeric) && !token.is_word(&WORDS)
     };

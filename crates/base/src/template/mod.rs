@@ -6,6 +6,7 @@
 mod ansible;
 mod cycler;
 pub mod filter;
+mod function_names;
 pub mod jinja_number;
 mod jinja_tags;
 pub mod layer_template;

@@ -6,6 +6,7 @@ use super::template_engine::{TemplateEngine, TemplateFile, TemplateFolder};
 use super::{
     ModuleFiles, TemplateWhitespace, ansible, template_error, template_header, to_template_value, unknown_names,
 };
+use crate::core::problem::ProblemKind;
 use crate::core::{FileId, PlainValue, Problem, Problems, nearest::find_nearest};
 use minijinja::OutputSpanKind;
 use std::collections::{BTreeMap, BTreeSet};
@@ -131,6 +132,10 @@ impl ModuleTemplates {
         let state = Arc::new(RenderState::new(request));
         let mut text = run(&engine, request, &state).map_err(|error| self.explain(&engine, &error, request))?;
         let mut warnings = self.find_printed_fields(&engine, request, &state);
+        // Ansible prints nothing for them. The word `None` is a value that nobody has written.
+        if let Some(first) = warnings.first().filter(|_| request.dialect == TemplateDialect::Suil) {
+            return Err(first.clone().kind(ProblemKind::Failed));
+        }
         for warning in state.take_warnings() {
             let file = engine.find_loaded(&warning.template).map(|template| template.written);
             let what = self.describe(&warning.template) + &warning.what;
@@ -197,9 +202,9 @@ impl ModuleTemplates {
             if !state.is_unset_expression(&shown) {
                 continue;
             }
-            let printed = if request.dialect == TemplateDialect::Ansible { "nothing" } else { "`None`" };
+            let printed = if request.dialect == TemplateDialect::Ansible { ", and prints nothing" } else { "" };
             let name = template_error::find_template_name(&error).unwrap_or(request.name);
-            let what = format!("{}`{shown}` is not set, and prints {printed}", self.describe(name));
+            let what = format!("{}`{shown}` is not set{printed}", self.describe(name));
             let help = format!("set it in the data, or give a default: `{{{{ {shown} | default(…) }}}}`");
             let warning = Problem::warning(what).at(place).help(help);
             if !warnings.contains(&warning) {
@@ -240,5 +245,29 @@ impl ModuleTemplates {
 }
 
 fn run(engine: &TemplateEngine, request: &RenderRequest, state: &Arc<RenderState>) -> Result<String, minijinja::Error> {
-    engine.environment.get_template(request.name)?.render(RenderContext::build(request, state))
+    let mut output = LimitedOutput::default();
+    engine
+        .environment
+        .get_template(request.name)?
+        .render_captured_to(RenderContext::build(request, state), &mut output)?;
+    Ok(String::from_utf8_lossy(&output.0).into_owned())
+}
+
+/// The largest result of a template, in bytes.
+const LARGEST_OUTPUT: usize = 64 << 20;
+
+#[derive(Default)]
+struct LimitedOutput(Vec<u8>);
+
+impl std::io::Write for LimitedOutput {
+    fn write(&mut self, bytes: &[u8]) -> std::io::Result<usize> {
+        if self.0.len() + bytes.len() > LARGEST_OUTPUT {
+            return Err(std::io::ErrorKind::FileTooLarge.into());
+        }
+        self.0.write(bytes)
+    }
+
+    fn flush(&mut self) -> std::io::Result<()> {
+        Ok(())
+    }
 }

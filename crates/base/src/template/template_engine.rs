@@ -1,5 +1,6 @@
 //! The engine for the templates of a module in one dialect and syntax. It loads and rewrites their texts.
 
+use super::function_names::FunctionNames;
 use super::module_templates::TemplateDialect;
 use super::render_context::RenderState;
 use super::rewritten_template::{RewrittenTemplate, TemplateEdit};
@@ -90,11 +91,12 @@ impl TemplateEngine {
             RenderState::find(state).map_or(Ok(()), |render| render.count_printed(value))?;
             if is_ansible && value.is_none() { Ok(()) } else { print_value(out, state, value) }
         });
+        let functions = FunctionNames::hide(&mut environment);
         let loaded = Arc::new(Mutex::new(BTreeMap::new()));
         let (folder, known, syntax) = (Arc::clone(folder), Arc::clone(&loaded), environment.syntax().clone());
         environment.set_loader(move |name| {
             let Some(template) = folder.read(name).map_err(wrap_problem)? else { return Ok(None) };
-            let template = rewrite_template(template.file, dialect, &syntax, first == Some(template.file));
+            let template = rewrite_template(template.file, dialect, &syntax, &functions, first == Some(template.file));
             let text = template.rewritten.text.to_string();
             known.lock().unwrap_or_else(|e| e.into_inner()).insert(name.to_owned(), Arc::new(template));
             Ok(Some(text))
@@ -132,12 +134,19 @@ fn convert_to_bool(state: &State, value: Value) -> Result<bool, minijinja::Error
     Ok(ansible::to_bool(&value))
 }
 
-fn rewrite_template(file: FileId, dialect: TemplateDialect, syntax: &SyntaxConfig, is_first: bool) -> LoadedTemplate {
+fn rewrite_template(
+    file: FileId,
+    dialect: TemplateDialect,
+    syntax: &SyntaxConfig,
+    functions: &FunctionNames,
+    is_first: bool,
+) -> LoadedTemplate {
     let text = file.text();
     let header = template_header::find_header(&text).filter(|_| is_first).map_or(0, str::len);
     // The header may contain delimiters. Blanks in its place keep the positions.
     let body = " ".repeat(header) + text.get(header..).unwrap_or_default();
     let mut edits = missing_values::collect_edits(&body, syntax);
+    edits.extend(functions.collect_edits(&body, syntax));
     if dialect == TemplateDialect::Ansible {
         edits.extend(ansible::collect_edits(&body, syntax));
     }

@@ -1,6 +1,7 @@
 //! Errors of a template become problems at the template's line. The values it was given never show.
 
 use super::source_map::find_place;
+use crate::core::hidden_characters::name_invisible_character;
 use crate::core::{FileId, Place, Problem, ProblemSubject, nearest::find_nearest};
 use minijinja::value::{Value, ValueKind};
 use minijinja::{Error, ErrorKind};
@@ -41,12 +42,31 @@ pub fn to_problem(
     } else if let Some(remedy) = chain.iter().find_map(|e| find_remedy(e)) {
         problem = problem.help(remedy);
     }
+    if inner.kind() == ErrorKind::SyntaxError && inner.detail() == Some("unexpected character") {
+        problem = blame_invisible_character(problem);
+    }
     for outer in chain.iter().take_while(|e| !std::ptr::eq(**e, inner)) {
         if let Some(at) = find_error_place(sources, outer, None) {
             problem = problem.note_at("included at", at);
         }
     }
     problem
+}
+
+/// The engine does not say which character of a tag it has not expected.
+fn blame_invisible_character(problem: Problem) -> Problem {
+    let Some((place, line)) = problem.place.and_then(|place| Some((place, place.source_line()?))) else {
+        return problem;
+    };
+    let find = |(index, c): (usize, char)| Some((index, name_invisible_character(c.encode_utf8(&mut [0; 4]))?));
+    let mut in_tags = line.chars().enumerate().skip_while(|(_, c)| *c != '{');
+
+    match in_tags.find_map(find) {
+        Some((index, name)) => Problem { what: format!("{}: {name}", problem.what), ..problem }
+            .at(Place { column: index as u32 + 1, width: 1, ..place })
+            .help("replace it with an ordinary space"),
+        None => problem,
+    }
 }
 
 /// A problem with the text of a template, as the cause of an error of the engine.
@@ -119,6 +139,7 @@ fn describe_error(error: &Error) -> String {
     let detail = error.detail().unwrap_or_default();
     match (error.kind(), detail) {
         (ErrorKind::OutOfFuel, _) => "the template needs more than ten million steps".to_owned(),
+        (ErrorKind::WriteFailure, _) => "the result is larger than 64 MiB".to_owned(),
         (_, "range has too many elements") => "`range` has more than 100,000 items".to_owned(),
         (kind, "") => kind.to_string(),
         (ErrorKind::UnknownFilter, detail) => match detail.strip_prefix("filter ").and_then(|d| d.split_once(" is ")) {

@@ -2,17 +2,20 @@
 
 use super::batch_hooks::BatchHooks;
 use super::batch_sizes::{self, NodeCount};
+use super::data_slips::{DataSlip, SlipScope};
+use super::deployment::is_connection_setting;
 use super::environments::Environments;
 use super::hierarchy::Hierarchy;
 use super::run_retention::RunRetention;
 use super::secret_stores::SecretStores;
 use super::yaml_layer::{YamlLayer, is_absent};
 use crate::edition_line;
+use crate::library::{ModuleLibrary, VARS_KEY};
 use std::sync::Arc;
 use suil_base::core::{
-    FileId, Place, Problem, Problems, Result,
+    FileId, Place, Problem, Result,
     file_tree::{FileTree, LINKED_FOLDERS},
-    nearest::find_nearest,
+    nearest::{edit_distance, find_nearest},
 };
 use suil_base::data::yaml_value::ResolvedScalar;
 use suil_base::data::{TaggedValue, YamlValue, load_data_file};
@@ -149,7 +152,8 @@ impl CommonFile {
         }))
     }
 
-    pub fn warnings(&self) -> Problems {
+    /// Finds the keys that nothing reads.
+    pub fn find_slips(&self, library: &ModuleLibrary) -> Vec<DataSlip> {
         const KNOWN: [&str; 13] = [
             "deployment",
             Environments::KEY,
@@ -165,21 +169,46 @@ impl CommonFile {
             PROTECT_DRAFTS,
             SYNC_LOGINS,
         ];
-        let mut warnings = Problems::new();
+        let mut slips = Vec::new();
         for (key, member) in self.file.members() {
             if KNOWN.contains(&&*key) || &*key == edition_line::KEY {
                 continue;
             }
-            let warning = Problem::warning(format!("the key `{key}` in `{COMMON}` is not applied to any node"))
+
+            let problem = Problem::new(format!("the key `{key}` in `{COMMON}` is not applied to any node"))
                 .at(member.key)
                 .expected(format!("expected one of `{}`", KNOWN.join("`, `")));
-            warnings.push(match find_nearest(&key, KNOWN) {
-                Some(near) => warning.help(format!("did you mean `{near}`?")),
-                None => warning.help("to set it for every node, use a layer of the `hierarchy`, such as `all.yaml`"),
-            });
+            let is_data = [VARS_KEY, "modules"].contains(&&*key) || library.get(&key).is_some();
+            let move_it = "to set it for every node, use a layer of the `hierarchy`, such as `all.yaml`";
+
+            match find_nearest(&key.to_lowercase(), KNOWN) {
+                _ if is_data => slips.push(DataSlip::certain(problem.help(move_it), SlipScope::AllNodes)),
+                Some(near) if edit_distance(&key.to_lowercase(), near) <= 2 => {
+                    slips.push(DataSlip::certain(problem.help(format!("did you mean `{near}`?")), SlipScope::AllNodes));
+                }
+                _ if has_anchor(member.key) => {}
+                _ if is_connection_setting(&key) => {
+                    slips.push(DataSlip::certain(problem.help("put it under `deployment`"), SlipScope::AllNodes));
+                }
+                near => {
+                    let help = near.map_or("delete it".to_owned(), |near| format!("did you mean `{near}`?"));
+                    slips.push(DataSlip::unsure(problem.help(help), SlipScope::AllNodes));
+                }
+            }
         }
-        warnings
+        slips
     }
+}
+
+/// True if the value of the top-level key at this place defines an anchor for other keys.
+fn has_anchor(key: Place) -> bool {
+    let text = key.file.text();
+    let mut lines = text.lines().skip(key.line.saturating_sub(1) as usize);
+    let first = lines.next();
+    let below = lines.take_while(|line| line.is_empty() || line.starts_with([' ', '-', '#']));
+
+    let is_anchor = |word: &str| word.strip_prefix('&').is_some_and(|name| name.starts_with(char::is_alphanumeric));
+    first.into_iter().chain(below).any(|line| line.split([' ', '[', '{']).any(is_anchor))
 }
 
 #[cfg(test)]

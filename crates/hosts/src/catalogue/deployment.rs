@@ -162,6 +162,10 @@ pub fn deployment_schema() -> PlainValue {
     )
 }
 
+pub(super) fn is_connection_setting(key: &str) -> bool {
+    KEYS.iter().any(|(known, ..)| *known == key)
+}
+
 fn unknown_key_problem(key: &str, place: Place) -> Problem {
     let problem = Problem::new(format!("unknown key `{key}` in `deployment`")).at(place);
     match find_nearest(key, KEYS.map(|(known, ..)| known)) {

@@ -1,12 +1,13 @@
 //! Checks the layers of groups, such as `sites/berlin.yaml`: whether a node reads each of them.
 
+use super::data_slips::{DataSlip, SlipScope, is_misspelling, is_similar};
 use super::layer_pattern::{LayerPattern, PatternValues, PatternVariable};
 use super::node_entry::NodeEntry;
 use super::node_file::NodeFile;
 use super::workspace::Workspace;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Problem, Problems, nearest::find_nearest};
+use suil_base::core::{CollectMap, Problem, Problems};
 
 /// Warns of each node that has neither a role nor modules.
 pub fn warn_of_idle_nodes(workspace: &Workspace, entries: &[NodeEntry]) -> Problems {
@@ -24,24 +25,130 @@ pub fn warn_of_idle_nodes(workspace: &Workspace, entries: &[NodeEntry]) -> Probl
     nodes.filter(|node| node.layer.whole.get("modules").is_none() && !is_only_synced(node)).map(warn).collect()
 }
 
-/// Warns of each unread layer whose name resembles a missing layer of one of these nodes.
-pub fn warn_of_misspelt_groups(workspace: &Workspace, entries: &[NodeEntry]) -> Problems {
-    let mut warnings = Problems::new();
-    if entries.iter().all(|entry| entry.groups.is_empty()) {
-        return warnings;
+/// Finds the groups of these nodes that lack a layer, while a group of a similar name has one.
+pub(super) fn find_misspelt_groups(workspace: &Workspace, entries: &[NodeEntry]) -> Vec<DataSlip> {
+    let mut members: BTreeMap<(&str, &str), Vec<&NodeEntry>> = BTreeMap::new();
+    for entry in entries {
+        entry.groups.iter().for_each(|(key, name)| members.entry((&**key, &**name)).or_default().push(entry));
+    }
+    if workspace.groups().into_iter().next().is_none() {
+        return Vec::new();
     }
 
-    // The whole check reads the files of all nodes, which a run on a few nodes should not wait for.
-    let nodes = Vec::from_iter(entries.iter().filter_map(|entry| workspace.node_file(&entry.name).ok()));
-    let of_groups = workspace.hierarchy().patterns.iter().filter(|pattern| pattern.groups().next().is_some());
-    if of_groups.flat_map(|pattern| list_read_paths(pattern, &nodes)).all(|(path, _)| workspace.has_file(&path)) {
-        return warnings;
+    let files = workspace.all_data_files().unwrap_or_default();
+    let is_unmatched = |path: &&String| workspace.hierarchy().patterns.iter().all(|pattern| !pattern.matches(path));
+    let unmatched = Vec::from_iter(files.iter().filter(is_unmatched));
+
+    let mut slips = Vec::new();
+    for key in workspace.groups() {
+        let layers = GroupLayers::list(workspace, key, &files);
+        for ((_, name), nodes) in members.iter().filter(|((own_key, _), _)| **own_key == **key) {
+            slips.extend(
+                layers.check_unmatched_files(name, nodes, &unmatched).or_else(|| layers.check_group(name, nodes)),
+            );
+        }
+        slips.extend(entries.iter().filter_map(|entry| layers.check_variable(entry)));
+    }
+    slips
+}
+
+/// The layers for one key of node files, such as `site`.
+struct GroupLayers<'a> {
+    workspace: &'a Workspace,
+    key: &'a str,
+    /// For each pattern with the key, one file of each group.
+    files: Vec<BTreeMap<&'a str, &'a String>>,
+}
+
+impl<'a> GroupLayers<'a> {
+    fn list(workspace: &'a Workspace, key: &'a str, files: &'a [String]) -> GroupLayers<'a> {
+        let list_files = |pattern: &LayerPattern| {
+            let matching = files.iter().filter(|path| pattern.matches(path));
+            matching.filter_map(|path| Some((pattern.find_group(key, path)?, path))).collect_map()
+        };
+        GroupLayers { workspace, key, files: workspace.hierarchy().patterns.iter().map(list_files).collect() }
     }
 
-    check_group_layers(workspace, &workspace.data_files().unwrap_or_default(), &mut warnings);
-    let is_selected = |place| nodes.iter().any(|node| node.role_place == place);
-    warnings.retain(|warning| warning.notes.iter().any(|note| note.place.is_some_and(is_selected)));
-    warnings
+    /// Finds a file with the name of a group that has no layer, such as `sites/berlin.yaml.txt`. The pattern may be wrong too.
+    fn check_unmatched_files(&self, name: &str, nodes: &[&NodeEntry], unmatched: &[&String]) -> Option<DataSlip> {
+        if self.files.iter().any(|files| files.contains_key(name)) {
+            return None;
+        }
+
+        let has_name = |path: &&&String| {
+            let ending = path.rsplit('/').next().and_then(|file| file.strip_prefix(name));
+            ending.is_some_and(|ending| ending.is_empty() || ending.starts_with(".yaml"))
+        };
+        let path = unmatched.iter().filter(has_name).find(|path| self.workspace.correct_layer_path(path).is_none())?;
+        let pattern =
+            self.workspace.hierarchy().patterns.iter().find(|one| one.groups().any(|key| *key == *self.key))?;
+
+        let problem = Problem::new(format!(
+            "`data/{path}` is not read, although the {} `{name}` has no other file",
+            self.key
+        ))
+        .at(pattern.place)
+        .about_value(path)
+        .help(format!(
+            "make the file's path and this pattern agree, as in `{0}s/{{{0}}}.yaml`, or move the file out of `data/`",
+            self.key
+        ));
+        Some(DataSlip::certain(problem, SlipScope::Nodes(nodes.iter().map(|node| node.name.clone()).collect())))
+    }
+
+    /// In Ansible and Hiera, a variable chooses the group. It is a slip only if nothing else reads that group's file.
+    fn check_variable(&self, entry: &NodeEntry) -> Option<DataSlip> {
+        if entry.groups.iter().any(|(key, _)| **key == *self.key) {
+            return None;
+        }
+
+        let variables = entry.merged_slice(crate::library::VARS_KEY)?;
+        let value = variables.get(self.key)?;
+        let name = value.as_str()?;
+        let path = self.files.iter().find_map(|files| files.get(name)).filter(|_| self.is_spare(name))?;
+
+        let problem = Problem::new(format!("`data/{path}` is not read, because `{}` is below `vars`", self.key))
+            .at(value.place)
+            .about_value(path)
+            .help(format!("write `{}: {name}` at the top level of the node's file", self.key));
+        Some(DataSlip::unsure(problem, SlipScope::Nodes([entry.name.clone()].into())))
+    }
+
+    fn check_group(&self, name: &str, nodes: &[&NodeEntry]) -> Option<DataSlip> {
+        let has_no_layer = self.files.iter().all(|files| !files.contains_key(name));
+        let others = self.files.iter().filter(|files| !files.contains_key(name)).flatten();
+        let mut similar =
+            others.filter(|(other, _)| is_similar(name, other) || has_no_layer && other.starts_with(name));
+
+        let scope = SlipScope::Nodes(nodes.iter().map(|node| node.name.clone()).collect());
+        let is_slip = |other: &str| is_misspelling(name, other) && (has_no_layer || self.is_spare(other));
+        if let Some((other, path)) = similar.clone().find(|(other, _)| is_slip(other)) {
+            return Some(DataSlip::certain(self.explain(name, nodes.first()?, other, path), scope));
+        }
+
+        let (other, path) = similar.find(|(other, _)| self.is_spare(other))?;
+        Some(DataSlip::unsure(self.explain(name, nodes.first()?, other, path), scope))
+    }
+
+    /// True if no node is in the group. This reads the files of all nodes, so it comes last.
+    fn is_spare(&self, name: &str) -> bool {
+        let mut nodes = self.workspace.node_names().filter_map(|node| self.workspace.node_file(node).ok());
+        !nodes.any(|node| node.find_group(self.key) == Some(name))
+    }
+
+    fn explain(&self, name: &str, node: &NodeEntry, other: &str, path: &str) -> Problem {
+        let key = self.key;
+        let own_path = path.rsplit_once(other).map_or(path.to_owned(), |(start, end)| [start, name, end].concat());
+        let file = self.workspace.node_file(&node.name).ok();
+        let place = file.and_then(|file| Some(file.layer.whole.get(key)?.value.place)).unwrap_or(node.place);
+
+        Problem::new(format!("the {key} `{name}` has no file `data/{own_path}`, but there is `data/{path}`"))
+            .at(place)
+            .about_value(path)
+            .help(format!(
+                "did you mean `{other}`? If `{name}` is right, rename that file, or create an empty `data/{own_path}`"
+            ))
+    }
 }
 
 /// Adds a warning for each file of a group that no node belongs to. `files` are all layers, as paths below `data/`.
@@ -54,7 +161,7 @@ pub fn check_group_layers(workspace: &Workspace, files: &[String], problems: &mu
         return;
     }
     // For each pattern, the paths that nodes read, with `*` in place of the module and the system.
-    let read: Vec<(&LayerPattern, BTreeMap<String, &NodeFile>)> =
+    let read: Vec<(&LayerPattern, BTreeSet<String>)> =
         of_groups.iter().map(|pattern| (*pattern, list_read_paths(pattern, &nodes))).collect();
     for path in files {
         let matching: Vec<&LayerPattern> = patterns.iter().filter(|p| p.matches(path)).collect();
@@ -62,26 +169,19 @@ pub fn check_group_layers(workspace: &Workspace, files: &[String], problems: &mu
         let Some(found) = matching.iter().map(own).collect::<Option<Vec<_>>>().filter(|found| !found.is_empty()) else {
             continue;
         };
-        if found.iter().any(|(_, paths)| paths.keys().any(|glob| super::NameGlob::new(glob).matches(path))) {
+        if found.iter().any(|(_, paths)| paths.iter().any(|glob| super::NameGlob::new(glob).matches(path))) {
             continue;
         }
         let keys: Vec<String> =
             found.iter().flat_map(|(pattern, _)| pattern.groups()).map(|k| format!("`{k}`")).collect();
-        let problem = Problem::warning(format!("`data/{path}` is not read: no node has this {}", keys.join(" and ")));
-        let known = found.iter().flat_map(|(_, paths)| paths.iter());
-        let near = find_nearest(path, known.clone().map(|(path, _)| path.as_str()));
-        let reader = known.into_iter().find(|(path, _)| Some(path.as_str()) == near).map(|(_, node)| node);
-        problems.push(match (near, reader) {
-            (Some(near), Some(node)) if !workspace.has_file(near) => problem
-                .note_at(format!("`data/{near}` does not exist, and is the layer of the node at"), node.role_place),
-            _ => problem,
-        });
+        let what = format!("`data/{path}` is not read: no node has this {}", keys.join(" and "));
+        problems.push(Problem::warning(what).about_value(path));
     }
 }
 
-/// The layers that the nodes read by this pattern, each with its first node.
-fn list_read_paths<'a>(pattern: &LayerPattern, nodes: &'a [Arc<NodeFile>]) -> BTreeMap<String, &'a NodeFile> {
-    let mut paths = BTreeMap::new();
+/// The layers that the nodes read by this pattern.
+fn list_read_paths(pattern: &LayerPattern, nodes: &[Arc<NodeFile>]) -> BTreeSet<String> {
+    let mut paths = BTreeSet::new();
     for node in nodes {
         let roles: Vec<Option<&str>> = match pattern.uses(PatternVariable::Role) {
             true => node.roles.iter().map(Some).collect(),
@@ -97,9 +197,7 @@ fn list_read_paths<'a>(pattern: &LayerPattern, nodes: &'a [Arc<NodeFile>]) -> BT
                 module: any,
                 groups: &node.groups,
             };
-            if let Some(path) = pattern.path(values) {
-                paths.entry(path).or_insert(&**node);
-            }
+            paths.extend(pattern.path(values));
         }
     }
     paths

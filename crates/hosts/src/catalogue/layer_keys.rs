@@ -77,6 +77,7 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
         let steering = steering.filter(|key| *key == "deployment" || is_control_key(kind, key, library, groups));
         let known = library.iter().map(|module| module.name.as_str()).chain(steering).chain([VARS_KEY]);
         problems.push(match find_nearest(key, known) {
+            _ if super::deployment::is_connection_setting(key) => problem.help("put it under `deployment`"),
             Some(near) if near != key => problem.help(format!("did you mean `{near}`?")),
             _ if kind == YamlLayerKind::Module => problem.help("put the module's defaults below a key with its name"),
             _ if kind == YamlLayerKind::Node && member.value.plain().is_some_and(|value| value.scalar().is_some()) => {

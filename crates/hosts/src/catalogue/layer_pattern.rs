@@ -1,6 +1,7 @@
 //! One layer pattern: a path below `data/` with variables.
 
 use super::name_glob::NameGlob;
+use std::ops::Range;
 use std::path::{Component, Path};
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Result, nearest::find_nearest};
@@ -148,6 +149,38 @@ impl LayerPattern {
         let Some(globs) = &self.globs else { return path == self.text };
         let mut parts = path.split('/');
         globs.iter().all(|glob| parts.next().is_some_and(|part| glob.matches(part))) && parts.next().is_none()
+    }
+
+    /// The bytes of a matching path that each of suil's own variables stands for.
+    pub fn find_variables(&self, path: &str) -> Vec<(PatternVariable, Range<usize>)> {
+        let to_variable = |(part, range): (&PatternPart, _)| match part {
+            PatternPart::Name(variable) => Some((*variable, range)),
+            _ => None,
+        };
+        self.locate_parts(path).into_iter().filter_map(to_variable).collect()
+    }
+
+    /// The name of a group in a matching path.
+    pub fn find_group<'p>(&self, key: &str, path: &'p str) -> Option<&'p str> {
+        let is_key = |part: &PatternPart| matches!(part, PatternPart::Group(own) if own == key);
+        path.get(self.locate_parts(path).into_iter().find(|(part, _)| is_key(part))?.1)
+    }
+
+    /// A variable ends where the next text of the pattern begins.
+    fn locate_parts(&self, path: &str) -> Vec<(&PatternPart, Range<usize>)> {
+        let (mut located, mut start) = (Vec::new(), 0);
+        for (index, part) in self.parts.iter().enumerate() {
+            let rest = path.get(start..).unwrap_or_default();
+            let length = match (part, self.parts.get(index + 1..).unwrap_or_default()) {
+                (PatternPart::Text(text), _) => text.len(),
+                (_, [PatternPart::Text(last)]) => rest.len().saturating_sub(last.len()),
+                (_, [PatternPart::Text(next), ..]) => rest.find(next).unwrap_or(rest.len()),
+                _ => rest.len(),
+            };
+            located.push((part, start..start + length));
+            start += length;
+        }
+        located
     }
 
     /// The folder to list for the names that match this pattern, and the text before and after the name. The text after

@@ -77,6 +77,7 @@ impl NodeLookups {
     ) -> Result<NodeLookups> {
         let mut values = NodeValues::new(workspace, node_file, Some(own), cache);
         values.resolve_all(own.data);
+        values.check_size(own.data);
 
         if let Some(resources) = own.data.get(crate::library::RESOURCES_MODULE).filter(|_| values.problems.is_empty()) {
             values.protect_commands(resources, &[]);
@@ -259,6 +260,10 @@ fn check_answer(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node:
     if answer.count(node, lookup.self_) == 0 {
         return lookup.required.then(|| no_result_problem(lookup, place, answer));
     }
+    if let Some(problem) = check_lacking_nodes(lookup, place, answer, node) {
+        return Some(problem);
+    }
+
     let values = if lookup.one { answer.list(node, lookup.self_) } else { Arc::default() };
     let (first, other) = values.first().and_then(|first| {
         let other = values.iter().find(|value| !is_same_value(value, first))?;
@@ -273,6 +278,21 @@ fn check_answer(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node:
             .note_at(show(other), other.place)
             .help("select the node with `nodes`, `role` or `self`, or remove `one`"),
     )
+}
+
+/// A lookup without a role may use its field to choose nodes. One with a role means all nodes of that role.
+fn check_lacking_nodes(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node: u32) -> Option<Problem> {
+    if !lookup.required || lookup.roles.is_empty() {
+        return None;
+    }
+
+    let lacking = answer.lacking.iter().filter(|(number, _)| *number != node || lookup.self_ == SelfInclusion::Include);
+    let names = lookup_formatter::name_nodes(lacking.map(|(_, name)| &**name))?;
+    let problem = Problem::new(format!("lookup of `{}` finds no value on {names}", lookup.field))
+        .at(place)
+        .expected(format!("expected a value on each node of role `{}`", lookup.roles.join("` or `")))
+        .help("set the value there, or add `required: no` to leave such nodes out");
+    Some(problem)
 }
 
 fn no_result_problem(lookup: &LookupQuery, place: Place, answer: &LookupAnswer) -> Problem {
@@ -322,7 +342,5 @@ fn no_result_problem(lookup: &LookupQuery, place: Place, answer: &LookupAnswer) 
             .note("a node must have the modules of all fields")
             .help("add `required: false` to get an empty list");
     }
-    problem
-        .note("a lookup does not read the OS layers of other nodes, and its path can only contain mapping keys")
-        .help("set the field there, or add `required: false` to get an empty list")
+    problem.help("set the field there, or add `required: false` to get an empty list")
 }

@@ -1,17 +1,18 @@
-//! Warns of a variable that nothing reads, if its name resembles a variable that is read.
+//! Finds a variable that nothing reads, if its name resembles a variable that is read.
 
+use super::data_slips::{DataSlip, SlipScope, is_misspelling};
 use super::node_entry::NodeEntry;
 use super::workspace::Workspace;
 use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{Place, Problem, Problems, nearest::edit_distance};
+use suil_base::core::{Place, Problem};
 use suil_base::data::YamlValue;
 
-pub(super) fn warn_of_misspelt_variables(workspace: &Workspace, entries: &[NodeEntry]) -> Problems {
+pub(super) fn find_misspelt_variables(workspace: &Workspace, entries: &[NodeEntry]) -> Vec<DataSlip> {
     // With a module named `vars`, its schema or the plays of Ansible read the variables.
     if workspace.library().get(VARS_KEY).is_some() {
-        return Problems::new();
+        return Vec::new();
     }
 
     let mut variables: BTreeMap<Arc<str>, Place> = BTreeMap::new();
@@ -20,25 +21,32 @@ pub(super) fn warn_of_misspelt_variables(workspace: &Workspace, entries: &[NodeE
         variables.extend(written.map(|(name, entry)| (name.clone(), entry.key)));
     }
     if variables.is_empty() {
-        return Problems::new();
+        return Vec::new();
     }
 
-    let mut warnings: Problems =
-        variables.iter().filter_map(|(name, place)| warn_of_resource(workspace, name, *place)).collect();
-    warnings.extend(warn_of_unread_names(workspace, &variables));
-    warnings
+    let resources = variables.iter().filter_map(|(name, place)| Some((name, check_resource(workspace, name, *place)?)));
+    let to_slip = |(name, problem): (&Arc<str>, Problem)| {
+        let has_variable =
+            |entry: &&NodeEntry| entry.merged_slice(VARS_KEY).is_some_and(|vars| vars.get(name).is_some());
+        let nodes = entries.iter().filter(has_variable).map(|entry| entry.name.clone());
+        DataSlip::certain(problem, SlipScope::Nodes(nodes.collect()))
+    };
+    resources.chain(check_unread_names(workspace, &variables)).map(to_slip).collect()
 }
 
 /// A resource that is added to the end of a file may land below `vars`.
-fn warn_of_resource(workspace: &Workspace, name: &str, place: Place) -> Option<Problem> {
+fn check_resource(workspace: &Workspace, name: &str, place: Place) -> Option<Problem> {
     let (first_word, _) = name.split_once(' ')?;
     workspace.schema_defaults()?.keys(RESOURCES_MODULE).iter().find(|kind| *kind == first_word)?;
 
-    let warning = Problem::warning(format!("`{name}` is below `vars`, so it is a variable and not a resource"));
-    Some(warning.at(place).help("move it below `resources:`"))
+    let problem = Problem::new(format!("`{name}` is below `vars`, so it is a variable and not a resource"));
+    Some(problem.at(place).help("move it below `resources:`"))
 }
 
-fn warn_of_unread_names(workspace: &Workspace, variables: &BTreeMap<Arc<str>, Place>) -> Problems {
+fn check_unread_names<'a>(
+    workspace: &Workspace,
+    variables: &'a BTreeMap<Arc<str>, Place>,
+) -> Vec<(&'a Arc<str>, Problem)> {
     let mut read_names = list_template_names(workspace, variables);
     let has_similar_name = |name: &str| {
         let mut others = variables.keys().map(|other| &**other).chain(read_names.iter().map(String::as_str));
@@ -47,32 +55,21 @@ fn warn_of_unread_names(workspace: &Workspace, variables: &BTreeMap<Arc<str>, Pl
     let suspects = variables.iter().filter(|(name, _)| !read_names.contains(&***name) && has_similar_name(name));
     let suspects = Vec::from_iter(suspects);
     if suspects.is_empty() {
-        return Problems::new();
+        return Vec::new();
     }
 
     // A lookup of any node may read a variable, so this needs all files.
     read_names.extend(list_data_names(workspace));
 
-    let warn = |(name, place): (&Arc<str>, &Place)| {
+    let report = |(name, place): (&'a Arc<str>, &Place)| {
         // Nobody overrides a variable within the file that sets it.
         let is_in_same_file = |other: &str| variables.get(other).is_some_and(|other| other.file == place.file);
         let meant = read_names.iter().find(|other| is_misspelling(name, other) && !is_in_same_file(other))?;
 
-        let warning = Problem::warning(format!("no template and no value reads the variable `{name}`"));
-        Some(warning.at(*place).help(format!("did you mean `{meant}`?")))
+        let problem = Problem::new(format!("no template and no value reads the variable `{name}`"));
+        Some((name, problem.at(*place).help(format!("did you mean `{meant}`? If not, delete it"))))
     };
-    suspects.into_iter().filter(|(name, _)| !read_names.contains(&***name)).filter_map(warn).collect()
-}
-
-/// Names that differ only in their numbers, such as `dns1` and `dns2`, are meant to differ.
-pub(super) fn is_misspelling(name: &str, other: &str) -> bool {
-    let most_edits = if name.len() < 12 { 1 } else { 2 };
-    if name.len() < 4 || other.len() < 4 || name.len().abs_diff(other.len()) > most_edits {
-        return false;
-    }
-
-    let [name, other] = [name, other].map(|text| text.replace(char::is_numeric, ""));
-    name != other && edit_distance(&name.to_lowercase(), &other.to_lowercase()) <= most_edits
+    suspects.into_iter().filter(|(name, _)| !read_names.contains(&***name)).filter_map(report).collect()
 }
 
 fn split_words(text: &str) -> impl Iterator<Item = &str> {

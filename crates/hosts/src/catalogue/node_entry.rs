@@ -9,7 +9,7 @@ use super::node_layers::NodeLayers;
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::NodeSystem;
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems};
+use suil_base::core::{OrderBy, Place, PlainValue, Problem, Problems};
 use suil_base::data::{YamlKind, YamlMap, YamlValue};
 
 /// One node: its roles, its system, its modules in run order, its data.
@@ -50,6 +50,14 @@ impl NodeEntry {
     /// The jobs that run on this node alone, as `APPLICATION/JOB`.
     pub fn list_own_jobs(&self) -> impl Iterator<Item = &str> {
         self.found.job_nodes.iter().filter(|(_, node)| ***node == *self.name).map(|(job, _)| job.as_str())
+    }
+
+    /// The field of each lookup that finds a module's default on some node, with the words for that.
+    pub fn list_lookups_of_defaults(&self) -> Vec<(String, Problem)> {
+        let mut found = Vec::from_iter(self.found.list_foreign_answers().filter_map(|answer| answer.defaults.clone()));
+        found.order_by(|(one, _), (other, _)| one.cmp(other));
+        found.dedup();
+        found
     }
 
     /// The release as text.

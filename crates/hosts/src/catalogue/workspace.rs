@@ -4,6 +4,7 @@ use super::batch_hooks::BatchHooks;
 use super::batch_sizes::NodeCount;
 use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, SYNC_LOGINS};
 use super::data_files::is_digest_key_file;
+use super::data_slips::DataSlip;
 use super::environments::Environments;
 use super::fact_store::{FactStore, PROBE};
 use super::hierarchy::Hierarchy;
@@ -59,7 +60,9 @@ pub struct Workspace {
     cards: NodeFiles,
     stacks: LayerSets,
     warnings: Problems,
-    unread: OnceLock<Problems>,
+    /// The keys of `data/common.yaml` that nothing reads.
+    common_slips: Vec<DataSlip>,
+    file_slips: OnceLock<Vec<DataSlip>>,
     /// The family and the release of each OS layer in `data/`.
     pub(super) layer_systems: OnceLock<Vec<(String, Option<String>)>>,
     /// The OS layers of `data/` and of all modules.
@@ -175,6 +178,7 @@ impl Workspace {
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
             always_prunes: common.read_switch("prune")?.unwrap_or(false),
             protects_drafts: common.read_switch(PROTECT_DRAFTS)?.unwrap_or(true),
+            common_slips: common.find_slips(&library),
             deployment: common.deployment(),
             recipients: common.value("recipients"),
             environments: common.environments()?,
@@ -193,10 +197,10 @@ impl Workspace {
             nodes,
             roles: OnceLock::new(),
             stacks: LayerSets::default(),
-            warnings: common.warnings(),
-            unread: OnceLock::new(),
+            warnings: Problems::new(),
+            file_slips: OnceLock::new(),
         };
-        workspace.warnings.extend(workspace.check_groups()?);
+        workspace.warnings = workspace.check_groups()?;
         workspace.check_environments()?;
         Ok(workspace)
     }
@@ -240,6 +244,11 @@ impl Workspace {
 
     pub fn root(&self) -> &Path {
         &self.root
+    }
+
+    /// The files that were read so far, except the `source` files of resources.
+    pub fn list_opened_files(&self) -> Vec<PathBuf> {
+        self.tree.list_read_files()
     }
 
     pub fn library(&self) -> &ModuleLibrary {
@@ -294,8 +303,14 @@ impl Workspace {
     /// Warnings about the workspace as a whole, about files that no node can read, and about the cached probes that
     /// have been read.
     pub fn warnings(&self) -> Problems {
-        let unread = self.unread.get_or_init(|| self.find_unread_files());
-        self.warnings.iter().chain(unread).cloned().chain(self.cards.probe_warnings()).collect()
+        let slips = self.list_file_slips().iter().map(|slip| slip.problem.clone().kind(ProblemKind::Warning));
+        let of_files = slips.chain(self.find_ansible_variables());
+        self.warnings.iter().cloned().chain(of_files).chain(self.cards.probe_warnings()).collect()
+    }
+
+    /// The slips that show without the data of any node.
+    pub(super) fn list_file_slips(&self) -> &[DataSlip] {
+        self.file_slips.get_or_init(|| [self.common_slips.clone(), self.find_unread_files()].concat())
     }
 
     pub(super) fn layer_sets(&self) -> &LayerSets {

@@ -26,6 +26,7 @@ mod shared_resources;
 mod shell_programs;
 mod signature;
 mod source_files;
+mod source_texts;
 #[cfg(test)]
 mod template_tests;
 #[cfg(test)]
@@ -89,6 +90,11 @@ struct ModuleInner {
 }
 
 impl Module {
+    /// The files on the disk that resources have used as their `source` so far.
+    pub fn list_used_sources(&self) -> Vec<std::path::PathBuf> {
+        self.inner.source_files.list_paths()
+    }
+
     /// Creates a module from its folder. Nothing is read or compiled before it is needed.
     pub fn load(name: &str, files: Arc<dyn ModuleFiles>, others: Option<ModuleFinder>) -> Module {
         Module::with_builder(name, files, others, crate::resource::build_resource)

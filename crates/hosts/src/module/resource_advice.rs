@@ -60,6 +60,7 @@ pub(super) fn translate_ansible_word(word: &str) -> Option<&'static str> {
         "update_cache" => "leave it out: suil refreshes the package lists when an installation needs it",
         "daemon_reload" => "leave it out: suil reloads systemd after it has changed a `unit`",
         "apt" | "dnf" | "yum" => "the kind is called `package`",
+        "folder" | "dir" => "did you mean `directory`?",
         "lineinfile" => "the kind is called `line`",
         "blockinfile" => "the kind is called `block`",
         "systemd" => "a `service` starts and stops a unit, and a `unit` writes its file",

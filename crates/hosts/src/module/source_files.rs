@@ -102,6 +102,11 @@ impl SourceFiles {
         }
     }
 
+    /// The files whose content a resource has needed.
+    pub fn list_paths(&self) -> Vec<PathBuf> {
+        self.lock().keys().cloned().collect()
+    }
+
     fn find_known(&self, found: &DiskFile) -> Option<FileContent> {
         let (stamp, content) = self.lock().get(&found.path)?.clone();
         (stamp == FileStamp::from_metadata(&found.metadata)).then_some(content)

@@ -46,6 +46,8 @@ pub struct DesiredState {
     /// In run order.
     pub parts: Vec<ModuleState>,
     pub unreplaced_variables: Vec<UnreplacedVariable>,
+    /// The field of each lookup that finds defaults, with the words for that.
+    pub grown_lookups: Vec<(String, Problem)>,
     /// Resources that are no longer in the data, according to the node's list.
     pub leftovers: Leftovers,
     pub(crate) removal_triggers: RemovalTriggers,
@@ -135,6 +137,7 @@ impl DesiredState {
             ssh_user: choose_login_user(entry, ssh_user),
             parts,
             unreplaced_variables: entry.list_unreplaced_variables(|name| modules.is_selected(name, only)),
+            grown_lookups: entry.list_lookups_of_defaults(),
             environment: entry.environment.clone(),
             ..DesiredState::default()
         })

@@ -71,14 +71,17 @@ impl DesiredState {
 }
 
 fn is_edited(path: &str, memory: &NodeMemory, facts: &Facts) -> bool {
-    let Some(note) = memory.find_note(&name_path_subject(path)) else { return false };
+    // An undo that has stopped halfway leaves the notes of both contents.
+    let Some(notes) = memory.notes.get(&name_path_subject(path)) else { return false };
+    let kept = if memory.unfinished_undos.is_empty() { 1 } else { notes.len() };
 
     let requests = facts.answers.range(FactRequest::new(PATH_FACT, [path])..).map(|(request, _)| request);
     let mut requests =
         requests.take_while(|one| one.kind == PATH_FACT && one.args.first().is_some_and(|own| own == path));
     let found = requests.find_map(|request| facts.known_fields(request).ok()?.text("sha256"));
 
-    found.is_some_and(|sha256| note.has_content(&sha256, facts) == Some(false))
+    found
+        .is_some_and(|sha256| notes.iter().rev().take(kept).all(|note| note.has_content(&sha256, facts) == Some(false)))
 }
 
 fn describe_edit(path: &str, memory: &NodeMemory, journal: &JournalListing) -> String {

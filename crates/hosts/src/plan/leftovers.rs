@@ -281,6 +281,18 @@ impl Leftovers {
         }
     }
 
+    /// Leaves the leftovers to a later prune. Returns those that go without a prune, as keys and sudo rules do.
+    pub fn postpone_for_unsure_data(&mut self, facts: &Facts) -> Vec<ResourceId> {
+        self.knows_all_data = false;
+        self.forgotten.clear();
+        for leftover in self.found.iter_mut().filter(|leftover| leftover.is_prunable()) {
+            leftover.kept = Some("the data may have a slip");
+        }
+
+        let removed = self.found.iter().filter(|leftover| self.removing_module(leftover).is_some());
+        removed.filter(|leftover| exists(&*leftover.removal, facts)).map(|leftover| leftover.id.clone()).collect()
+    }
+
     /// The paths that `--prune` removes.
     fn removed_paths(&self) -> Vec<String> {
         let is_removed = |leftover: &&Leftover| {
@@ -301,7 +313,11 @@ impl Leftovers {
             removal.requests().into_iter().chain(removal.request_owned_data()).chain(request_tools(removal))
         });
         let installations = self.found.iter().filter_map(Leftover::request_installation);
-        own.chain(content).chain(digests).chain(installations).chain(self.request_linked_originals()).collect()
+        let settings = self.found.iter().filter(|leftover| self.jobs.list_triggers_of(&leftover.id).next().is_some());
+        let neighbours = settings.filter_map(Leftover::request_removed_neighbour);
+
+        let requests = own.chain(content).chain(digests).chain(installations).chain(neighbours);
+        requests.chain(self.request_linked_originals()).collect()
     }
 
     /// The same for the leftovers that modules of a run remove.

@@ -42,6 +42,7 @@ pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
 pub use crate::resource::files::{path::is_below, shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
+pub(crate) use crate::resource::node_tools;
 pub use crate::resource::packages::package_contents::PackageContents;
 pub use crate::resource::services::{crashing_units, service_files::ServiceFiles};
 pub use crate::resource::{
@@ -186,6 +187,8 @@ pub struct Operation {
     pub is_of_tree: bool,
     /// The place of the resource in the module's code.
     pub place: Option<Place>,
+    /// Empty unless it is a part of an undo.
+    pub undo_memory: undo::UndoMemory,
 }
 
 impl Plan {

@@ -21,6 +21,11 @@ pub struct ModuleSet {
 }
 
 impl ModuleSet {
+    /// The files on the disk that resources have used as their `source` so far.
+    pub fn list_used_sources(&self) -> Vec<std::path::PathBuf> {
+        self.modules.values().flat_map(Module::list_used_sources).collect()
+    }
+
     /// Takes all modules of the workspace and the binary. Nothing is compiled before it is needed.
     pub fn open(library: &ModuleLibrary) -> ModuleSet {
         let by_name = |dir: ModuleDir| (dir.name.clone(), Arc::new(dir) as Arc<dyn ModuleFiles>);

@@ -202,6 +202,7 @@ fn build_operation(id: usize, mut step: OperationDraft, inputs: &[ModuleInput]) 
         further_packages: Vec::new(),
         replaces_packaged_default: false,
         ending_units: Vec::new(),
+        undo_memory: Default::default(),
         triggered_by: step.triggered_by,
         owed: step.owed,
         is_pending: step.is_pending,

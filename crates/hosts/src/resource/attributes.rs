@@ -273,9 +273,12 @@ impl<'a> ResourceAttributes<'a> {
             .into_iter()
             .map(|id| match id.split_once(' ') {
                 Some((kind, name)) if !name.is_empty() => Ok(ResourceId::new(kind, name)),
-                _ => Err(self
-                    .attribute_problem(key, &format!("contains `{id}`"))
-                    .expected("expected resources, or their ids such as \"file /etc/motd\"")),
+                _ => {
+                    let problem = self
+                        .attribute_problem(key, &format!("contains `{id}`"))
+                        .expected("expected resources, or their ids such as \"file /etc/motd\"");
+                    Err(if id.starts_with('/') { problem.help(format!("write `file {id}`")) } else { problem })
+                }
             })
             .collect()
     }
@@ -333,9 +336,13 @@ impl<'a> ResourceAttributes<'a> {
     pub fn account(&self, key: &str) -> Result<Option<String>, Problem> {
         match self.text_or_number(key)? {
             Some(name) if name.trim().is_empty() || name.starts_with('-') || name.contains([':', '/', '\n', '\r']) => {
-                Err(self
+                let problem = self
                     .attribute_problem(key, &format!("is `{}`", name.escape_debug()))
-                    .expected("expected the name of an account, or its number"))
+                    .expected("expected the name of an account, or its number");
+                Err(match name.split_once(':').filter(|_| key == "owner") {
+                    Some((owner, group)) => problem.help(format!("write `owner: {owner}` and `group: {group}`")),
+                    None => problem,
+                })
             }
             name => Ok(name),
         }
@@ -351,10 +358,14 @@ impl<'a> ResourceAttributes<'a> {
             && !path.contains("//")
             && !path.split('/').any(|part| part == "." || part == "..");
         if !clean {
-            return Err(self
+            let problem = self
                 .problem(&format!("{what} `{}` is not a clean path", path.escape_debug()))
                 .about_value(path)
-                .expected("expected an absolute path without `.`, `..` and double slashes"));
+                .expected("expected an absolute path without `.`, `..` and double slashes");
+            return Err(match path.strip_prefix("~/") {
+                Some(inside) => problem.help(format!("`~` is not expanded; write `/home/USER/{inside}`")),
+                None => problem,
+            });
         }
         Ok(if path == "/" { path.to_owned() } else { path.trim_end_matches('/').to_owned() })
     }

@@ -109,6 +109,12 @@ pub struct Facts {
     /// The secrets of the run. An answer in the place of a secret may be another secret.
     pub secrets: suil_base::core::Mask,
     pub memory_cache: super::node_memory::MemoryCache,
+    /// True if a time limit has ended the reading.
+    pub is_late: bool,
+}
+
+fn is_missing_answer(words: &str) -> bool {
+    words.starts_with(NO_ANSWER) || words == CUT_OFF
 }
 
 impl Facts {
@@ -119,13 +125,14 @@ impl Facts {
     /// Explains the missing answers after a time limit: the node was busy with the first of them, and did not begin the
     /// others. Within a turn, requests are sent in their order.
     pub fn explain_late_answers(&mut self, reason: &str) {
+        self.is_late = true;
         let mut answers = Vec::from_iter(&mut self.answers);
         answers.order_by_key(|(request, _)| request.turn);
 
         let mut first: Option<String> = None;
         for (request, answer) in answers {
             if let FactAnswer::Unknown(words) = answer
-                && (words.starts_with(NO_ANSWER) || words == CUT_OFF)
+                && is_missing_answer(words)
             {
                 *words = match &first {
                     None => format!("{reason}: {words}"),
@@ -138,6 +145,12 @@ impl Facts {
                 });
             }
         }
+    }
+
+    /// True if the node has not got to the end of the requests. Then an unknown fact says nothing about its subject.
+    pub fn lacks_answers(&self) -> bool {
+        let is_missing = |answer: &FactAnswer| matches!(answer, FactAnswer::Unknown(words) if is_missing_answer(words));
+        self.is_late || self.answers.values().any(is_missing)
     }
 
     pub fn get(&self, request: &FactRequest) -> Option<&FactAnswer> {

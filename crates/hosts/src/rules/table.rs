@@ -38,6 +38,8 @@ rules! {
     ReusedUid: Ask, consent: TakeOver;
     /// A service without attributes, which an older release has left alone, would be started.
     StartedBareService: Ask, consent: TakeOver;
+    /// A lookup finds nodes that an older release has left out.
+    GrownLookup: Ask, consent: TakeOver;
     /// The plan takes back work that this checkout lacks.
     NewerWork: Ask, consent: TakeBack;
     /// The plan repeats a change that was undone from another clone.
@@ -52,6 +54,8 @@ rules! {
     UnreadableMemory: Refuse;
     /// A run with `--module` cannot revoke an SSH key, because another module cannot be evaluated.
     UnjudgedKey: Refuse;
+    /// The plan would revoke a key, a sudo rule or a group, and its data may have a slip.
+    UnsureRevocation: Refuse;
     /// A new user would get root or sudo rules from a group of the same name.
     AccidentalGroup: Refuse;
     /// The plan puts a new secret where all users can read it.
@@ -62,16 +66,18 @@ rules! {
     UnsettledRestart: Refuse;
     /// A service that is new, or was enabled for its bare name, has attributes, but none that says whether it runs.
     StatelessService: Refuse;
+    /// A file of a service changes, but the service is stopped, and the data does not start it.
+    StoppedListener: Warn;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.
     OverwrittenCommand: Warn;
-    /// A password, a name, a path, an owner or a mode has `{{ name }}`.
+    /// A text of the data has a variable or a fact of the node in braces, or a password has any braces.
     UnreplacedVariable: Refuse;
     /// Another text of the data has `{{ name }}`, which may belong to another program.
     BracesInText: Warn;
     /// A script has Windows line ends.
-    WindowsScript: Warn;
+    WindowsScript: Refuse;
     /// A script for sh has a test that only bash knows.
     BashTest: Refuse;
     /// The node has answered that an operation would fail, or would have no effect.

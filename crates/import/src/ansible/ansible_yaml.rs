@@ -4,7 +4,8 @@ use super::ansible_value::{AnsibleValue, AnsibleValueKind, TOO_LARGE};
 use granit_parser::{Event, Parser, ScalarStyle, Span, StrInput};
 use std::collections::HashMap;
 use suil_base::core::PlainValue;
-use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_scalar, yaml::name_invisible_character};
+use suil_base::core::hidden_characters::name_invisible_character;
+use suil_base::data::{ResolvedScalar, YamlScalar, scalar_resolution::resolve_scalar};
 
 /// The deepest nesting, and the largest number of values with aliases expanded.
 const MAX_DEPTH: usize = 64;

@@ -11,9 +11,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::{Path, PathBuf};
 use std::rc::Rc;
+use suil_base::core::hidden_characters::name_invisible_character;
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{PlainValue, Problem, Problems, file, shell};
-use suil_base::data::yaml::name_invisible_character;
 
 /// The endings of files with variables, in Ansible's order.
 const ENDINGS: [&str; 4] = ["", ".yml", ".yaml", ".json"];

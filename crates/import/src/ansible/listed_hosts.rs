@@ -231,8 +231,8 @@ fn read_name(host: &ListedHost, names: &[&str]) -> Result<Option<String>, Proble
 }
 
 fn parse_list(text: &str) -> Result<(PlainValue, AnsibleInventory), Problem> {
-    let root =
-        PlainValue::from_json(text).map_err(|_| Problem::new("the list of nodes is not valid JSON").note(FORM))?;
+    let root = PlainValue::from_json(text)
+        .map_err(|why| Problem::new(format!("the list of nodes is not valid JSON: {why}")).note(FORM))?;
     let inventory = read_groups(&root)?;
     if inventory.hosts.is_empty() {
         return Err(Problem::new("the list of nodes has no host").note(FORM));

@@ -2,9 +2,10 @@
 
 use super::{FileTree, TreeBounds};
 use crate::core::file;
+use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::OnceLock;
+use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::{fs, io};
 
 /// The folder of a workspace.
@@ -13,11 +14,12 @@ pub struct DiskTree {
     root: PathBuf,
     /// Found with the first file: the folder need not be there before.
     bounds: OnceLock<TreeBounds>,
+    read_files: Arc<Mutex<BTreeSet<PathBuf>>>,
 }
 
 impl DiskTree {
     pub fn new(root: &Path) -> DiskTree {
-        DiskTree { root: root.to_owned(), bounds: OnceLock::new() }
+        DiskTree { root: root.to_owned(), bounds: OnceLock::new(), read_files: Arc::default() }
     }
 
     /// The path on the disk without links. A link out of the workspace is an error.
@@ -35,7 +37,14 @@ impl DiskTree {
 
 impl FileTree for DiskTree {
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
-        file::read(&self.resolve(path)?)
+        let real_path = self.resolve(path)?;
+        let content = file::read(&real_path)?;
+        self.read_files.lock().unwrap_or_else(PoisonError::into_inner).insert(real_path);
+        Ok(content)
+    }
+
+    fn list_read_files(&self) -> Vec<PathBuf> {
+        self.read_files.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
     }
 
     fn entries(&self, path: &str) -> io::Result<Vec<(String, bool)>> {

@@ -51,6 +51,10 @@ impl FileTree for OverlayTree {
     fn real_path(&self, path: &str) -> Option<PathBuf> {
         if self.files.contains_key(path) { None } else { self.below.real_path(path) }
     }
+
+    fn list_read_files(&self) -> Vec<PathBuf> {
+        self.below.list_read_files()
+    }
 }
 
 #[cfg(test)]

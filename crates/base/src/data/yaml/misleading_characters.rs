@@ -1,29 +1,8 @@
 //! Characters that look like a space, a quote or nothing, but are something else to YAML. They come from web pages,
 //! wikis and chats, and editors do not show them.
 
+use crate::core::hidden_characters::get_invisible_name;
 use crate::core::{Place, Problem};
-
-/// The names of invisible characters.
-fn get_invisible_name(c: char) -> Option<&'static str> {
-    Some(match c {
-        '\u{a0}' => "no-break space",
-        '\u{202f}' => "narrow no-break space",
-        '\u{2000}'..='\u{200a}' | '\u{205f}' | '\u{3000}' => "wide or narrow space",
-        '\u{200b}' => "zero-width space",
-        '\u{200c}' | '\u{200d}' => "zero-width joiner",
-        '\u{200e}' | '\u{200f}' | '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}' => "text direction mark",
-        '\u{2028}' | '\u{2029}' | '\u{85}' => "line separator",
-        '\u{2060}' => "word joiner",
-        '\u{ad}' => "soft hyphen",
-        '\u{feff}' => "byte-order mark",
-        _ => return None,
-    })
-}
-
-/// Names the first invisible character of a line, such as `no-break space (U+00A0)`.
-pub fn name_invisible_character(line: &str) -> Option<String> {
-    line.chars().find_map(|c| Some(format!("{} (U+{:04X})", get_invisible_name(c)?, u32::from(c))))
-}
 
 /// True for characters that no language needs inside a word.
 fn is_stray(c: char) -> bool {

@@ -6,7 +6,7 @@ use super::expressions::{
     list_expressions,
 };
 use super::text_purpose::TextPurpose;
-use crate::catalogue::misspelt_variables::is_misspelling;
+use crate::catalogue::data_slips::is_misspelling;
 use crate::library::{FOR_ANSIBLE_KEY, RESOURCES_MODULE, VARS_KEY};
 use crate::rules::Rule;
 use std::collections::HashSet;
@@ -181,7 +181,10 @@ impl<'a> DataSearch<'a> {
             Problem::new(format!("`{{{{ {name} }}}}` is not replaced: a `!TEXT` takes a path in single braces"))
                 .at(place)
                 .help(format!("write `{{{path}}}` in place of `{{{{ {name} }}}}`"));
-        self.add(problem, purpose.is_strict());
+
+        // That is also the way to write a placeholder of Caddy.
+        let may_be_escape = text.contains(&format!("{{{{{VARS_KEY}."));
+        self.add(problem, purpose.is_strict() || !may_be_escape);
     }
 
     fn check_text(
@@ -194,7 +197,7 @@ impl<'a> DataSearch<'a> {
         let lead = key.map(|key| format!("{key}: ")).unwrap_or_default();
 
         if let Some(problem) = self.explain_missing_tag(&lead, text, place) {
-            return self.add(problem, purpose.is_strict());
+            return self.add(problem, true);
         }
 
         let known_name = find_known_name(self.data, text);
@@ -218,14 +221,18 @@ impl<'a> DataSearch<'a> {
             .at(place)
             .help(advise_line(&lead, text, place, &find_path));
 
-        let is_harmful = purpose == TextPurpose::Password || purpose == TextPurpose::Identifier && known_name.is_some();
+        let is_strict = purpose == TextPurpose::Password || purpose == TextPurpose::Identifier && known_name.is_some();
+        let mut of_jinja = list_expressions(text).into_iter().filter(|expression| expression.looks_like_jinja());
+        let has_own_variable =
+            of_jinja.any(|one| find_known_name(self.data, text.get(one.span).unwrap_or_default()).is_some());
+
         if known_name.is_none() {
             problem = problem.note("the node has no such value in `vars` either");
         }
-        if !is_harmful {
+        if !is_strict {
             problem = problem.note("to keep the braces for another program, write `{{{{ … }}}}` in a `!TEXT`");
         }
-        self.add(problem, is_harmful)
+        self.add(problem, is_strict || has_own_variable)
     }
 
     /// Recognises a path in a text that has no `!TEXT`.

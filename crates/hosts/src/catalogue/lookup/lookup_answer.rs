@@ -3,6 +3,7 @@
 use super::fact_sources::FactSource;
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use suil_base::core::Problem;
 use suil_base::data::{LookupQuery, YamlValue, yaml_value::SelfInclusion};
 
 /// The values that a lookup finds, in the order of the nodes' names.
@@ -11,6 +12,10 @@ pub struct LookupAnswer {
     pub(super) values: Arc<Vec<YamlValue>>,
     /// The number of the node of each value.
     pub(super) nodes: Vec<u32>,
+    /// The numbers and names of the nodes that it selects, and that lack the field.
+    pub(super) lacking: Vec<(u32, Arc<str>)>,
+    /// Set if it finds a module's default on some node: its field, and the words for that.
+    pub(in crate::catalogue) defaults: Option<(String, Problem)>,
     pub(super) broken: bool,
     pub(super) plain: bool,
     /// A similar field of the facts, if nothing was found.

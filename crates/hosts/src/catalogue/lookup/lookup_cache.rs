@@ -11,11 +11,9 @@ use super::node_values::{FoundValue, NodeValues};
 use super::{LookupAnswer, LookupResult, NodeLookups, fact_path, to_address};
 use std::collections::{BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
-use suil_base::core::{
-    OrderBy, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest, problem::ProblemKind,
-};
+use suil_base::core::{OrderBy, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{
-    LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue,
+    LookupQuery, ResolvedScalar, YamlEntry, YamlKind, YamlMap, YamlValue,
     yaml_value::{LookupSource, SelfInclusion},
 };
 
@@ -88,8 +86,9 @@ struct OpenLookup<'a> {
     /// The environment of the reader, unless the lookup names its own.
     environment: Option<Arc<str>>,
     used: UsedFacts,
-    /// The nodes that are left out because their value is a default.
+    /// The nodes whose value is a default.
     defaults: Vec<Arc<str>>,
+    lacking: Vec<(u32, Arc<str>)>,
 }
 
 impl LookupCache {
@@ -104,8 +103,8 @@ impl LookupCache {
         let known = self.problems.len();
         let environment =
             reader.and_then(|reader| reader.environment.clone()).filter(|_| lookup.environments.is_empty());
-        let (used, defaults) = (UsedFacts::default(), Vec::new());
-        let mut open = OpenLookup { workspace, query: lookup, place, environment, used, defaults };
+        let (used, defaults, lacking) = Default::default();
+        let mut open = OpenLookup { workspace, query: lookup, place, environment, used, defaults, lacking };
         let alone = reader.filter(|_| lookup.self_ == SelfInclusion::Only);
         let group = match reader.filter(|_| !lookup.same.is_empty()) {
             Some(reader) if alone.is_none() => self.find_group(&mut open, reader, true),
@@ -159,9 +158,7 @@ impl LookupCache {
 
     /// `known` is the number of problems before the lookup.
     fn finish(&mut self, open: OpenLookup<'_>, found: Vec<(u32, YamlValue)>, known: usize) -> LookupAnswer {
-        let OpenLookup { workspace, query, place, environment, used, defaults } = open;
-        let warning = warn_of_defaults(query, place, &defaults).filter(|warning| !self.warnings.contains(warning));
-        self.warnings.extend(warning);
+        let OpenLookup { workspace, query, place, environment, used, defaults, lacking } = open;
         let (nodes, values): (Vec<u32>, Vec<YamlValue>) = found.into_iter().unzip();
         let facts: Vec<FactSource> = used.facts.into_iter().map(|fact| FactSource { place, ..fact }).collect();
         let unread: Vec<FactSource> = facts.iter().filter(|fact| !fact.is_read).cloned().collect();
@@ -173,6 +170,8 @@ impl LookupCache {
             broken: used.is_broken || self.problems.len() > known,
             uses_stored_facts: !workspace.facts().is_for_run(),
             values: Arc::new(values),
+            defaults: describe_defaults(query, place, &defaults),
+            lacking,
             nodes,
             facts,
             unread,
@@ -181,23 +180,18 @@ impl LookupCache {
         }
     }
 
-    /// Reports each role that does not exist. A single one is no error, since it is valid with `required: no`.
+    /// Reports each role that does not exist, also with `required: no`. That allows only a role without nodes.
     fn check_roles(&mut self, open: &mut OpenLookup<'_>) {
         let OpenLookup { workspace, query, place, .. } = *open;
         let is_unknown = |role: &&String| workspace.role_names().is_ok_and(|mut all| all.all(|name| name != *role));
+
         for role in query.roles.iter().filter(is_unknown) {
             let (Ok(problem) | Err(problem)) = workspace.unknown_role_problem(role);
             let problem = problem.at(place).expected("expected the name of a role in `role`");
-            let (list, kind) = match query.roles.len() {
-                // The lookup fails, because it finds nothing.
-                1 if query.required => continue,
-                1 => (&mut self.warnings, ProblemKind::Warning),
-                _ => (&mut self.problems, ProblemKind::Failed),
-            };
-            open.used.is_broken |= kind == ProblemKind::Failed;
-            let problem = problem.kind(kind);
-            if !list.contains(&problem) {
-                list.push(problem);
+
+            open.used.is_broken = true;
+            if !self.problems.contains(&problem) {
+                self.problems.push(problem);
             }
         }
     }
@@ -235,7 +229,7 @@ impl LookupCache {
 
             match open.workspace.node_file(name) {
                 Ok(node) if roles.is_empty() || roles.iter().any(|role| node.roles.contains(role)) => nodes.push(node),
-                Ok(_) => {}
+                Ok(node) => self.problems.extend(check_misspelt_role(open, &node)),
                 Err(problems) => self.problems.extend(problems),
             }
         }
@@ -299,24 +293,33 @@ impl LookupCache {
     /// The items that one node adds to the answer.
     fn read_items(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile) -> Result<Vec<YamlValue>> {
         let (lookup, marker) = (open.query, open.place);
+        // The outer `None` is a value that is not known yet. A fact of a module may also come with a later round of the run.
         let value = match lookup.from {
-            _ if !lookup.fields.is_empty() => self.read_node(open, node, |values| read_fields(values, lookup, marker)),
+            _ if !lookup.fields.is_empty() => {
+                self.read_node(open, node, |values| Some(read_fields(values, lookup, marker)))
+            }
             LookupSource::Facts => {
-                self.read_node(open, node, |values| values.read_fact(&lookup.field, marker).into_value())
+                self.read_node(open, node, |values| values.read_fact(&lookup.field, marker).into_value().map(Some))
             }
             _ => self.find_in_data(open, node)?,
         };
         let Some(value) = value else { return Ok(Vec::new()) };
+        let is_set = |value: &YamlValue| value.scalar().is_none_or(|scalar| scalar.resolved != ResolvedScalar::Null);
+        let Some(value) = value.filter(is_set) else {
+            open.lacking.push((node.number, node.name.clone()));
+            return Ok(Vec::new());
+        };
+
         let role = lookup.roles.iter().map(String::as_str).find(|role| node.roles.contains(role));
         let role = role.or(node.roles.first()).unwrap_or_default();
         let formatter = LookupFormatter { lookup, node: &node.name, role, marker, open: self.open.as_deref() };
         if lookup.fields.is_empty() { formatter.texts(&value) } else { Ok(vec![formatter.refuse_secrets(value)?]) }
     }
 
-    /// The value of `field` as the layers have it, without OS layers and defaults.
-    fn find_in_data(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile) -> Result<Option<YamlValue>> {
+    /// The value of `field` as the layers have it, or else its default. The outer `None` is a value that is not known yet.
+    fn find_in_data(&mut self, open: &mut OpenLookup<'_>, node: &NodeFile) -> Result<Option<Option<YamlValue>>> {
         let (lookup, marker) = (open.query, open.place);
-        let (top, rest) = lookup.field.split_once('.').unwrap_or((&lookup.field, ""));
+        let (top, _) = lookup.field.split_once('.').unwrap_or((&lookup.field, ""));
         let value = match self.fields.get(&lookup.field).and_then(|nodes| nodes.get(&node.number)) {
             Some(known) => known.clone(),
             None => {
@@ -326,13 +329,24 @@ impl LookupCache {
             }
         };
         let is_own = |kind: &YamlKind| matches!(kind, YamlKind::Lookup(other) if !other.reads_other_nodes());
-        if top == PROBE || value.as_ref().is_some_and(|value| value.any(&is_own)) {
-            return Ok(self.read_node(open, node, |values| values.read(&lookup.field, marker).into_value()));
+        let enters_list = lookup.field.split('.').any(|key| key.parse::<usize>().is_ok());
+        let may_be_default = value.is_none() && !enters_list && open.workspace.library().get(top).is_some();
+        if top != PROBE && !may_be_default && !value.as_ref().is_some_and(|value| value.any(&is_own)) {
+            return Ok(Some(value));
         }
-        if value.is_none() && NodeValues::new(open.workspace, node, None, self).has_default(top, rest) {
+
+        let found = self.read_node(open, node, |values| match values.read(&lookup.field, marker) {
+            FoundValue::Unknown => None,
+            found => Some(found.into_value()),
+        });
+        let has_items = |value: &YamlValue| match value.scalar() {
+            Some(scalar) => !scalar.text.is_empty(),
+            None => value.list().is_none_or(|items| !items.is_empty()),
+        };
+        if may_be_default && found.iter().flatten().any(has_items) {
             open.defaults.push(node.name.clone());
         }
-        Ok(value)
+        Ok(found)
     }
 
     /// The most similar field in the facts, for a field that no node has.
@@ -402,9 +416,24 @@ pub(crate) fn read_section(workspace: &Workspace, node_file: &NodeFile, top: &st
     })
 }
 
-fn warn_of_defaults(lookup: &LookupQuery, place: Place, nodes: &[Arc<str>]) -> Option<Problem> {
+fn describe_defaults(lookup: &LookupQuery, place: Place, nodes: &[Arc<str>]) -> Option<(String, Problem)> {
     let (field, names) = (&lookup.field, lookup_formatter::name_nodes(nodes.iter().map(|node| &**node))?);
-    let warning =
-        Problem::warning(format!("lookup of `{field}` leaves out {names}, because the value is a default there"));
-    Some(warning.at(place).help(format!("`fields: {{value: {field}}}` reads defaults as well")))
+    let problem = Problem::new(format!("the lookup of `{field}` now also finds the default on {names}"))
+        .at(place)
+        .help("check that the longer list grants no access that you do not want");
+    Some((field.clone(), problem))
+}
+
+/// A node whose role does not exist would drop out of the lookup of the role that was meant.
+fn check_misspelt_role(open: &OpenLookup<'_>, node: &NodeFile) -> Option<Problem> {
+    let is_near = |role: &&str| find_nearest(role, open.query.roles.iter().map(String::as_str)).is_some();
+    let is_unknown = |role: &&str| open.workspace.role_names().is_ok_and(|mut all| all.all(|name| name != *role));
+    let role = node.roles.iter().filter(is_near).find(is_unknown)?;
+
+    let (Ok(problem) | Err(problem)) = open.workspace.unknown_role_problem(role);
+    Some(
+        problem
+            .at(node.role_place)
+            .note_at(format!("so node `{}` would be missing in the lookup at", node.name), open.place),
+    )
 }

@@ -61,6 +61,8 @@ pub struct NodeValues<'a> {
     pub problems: Problems,
     /// True if the marker that is being resolved has read a value that another node, or a program on a node, decides.
     pub has_read_foreign_value: bool,
+    /// The number of values in the last value that was expanded.
+    pub expanded_size: usize,
 }
 
 impl<'a> NodeValues<'a> {
@@ -70,8 +72,8 @@ impl<'a> NodeValues<'a> {
         own: Option<OwnData<'a>>,
         cache: &'a mut LookupCache,
     ) -> NodeValues<'a> {
-        let (lookups, trail, problems) = Default::default();
-        NodeValues { workspace, node_file, own, cache, lookups, trail, problems, has_read_foreign_value: false }
+        let (lookups, trail, problems, has_read_foreign_value, expanded_size) = Default::default();
+        NodeValues { workspace, node_file, own, cache, lookups, trail, problems, has_read_foreign_value, expanded_size }
     }
 
     /// True if a value so far needed facts that are not read.
@@ -117,18 +119,6 @@ impl<'a> NodeValues<'a> {
             false if module == VARS_KEY && self.workspace.may_lack_variable(rest, place) => FoundValue::Empty,
             false => FoundValue::NoKey,
         }
-    }
-
-    /// True if the schema of a module of the node has a default at this path.
-    pub fn has_default(&self, module: &str, rest: &str) -> bool {
-        let schemas = self.workspace.schema_defaults().filter(|_| self.has_module(module));
-        let defaults = schemas.and_then(|schemas| schemas.add_defaults(module, None).ok().flatten());
-        let default =
-            defaults.and_then(|defaults| rest.split('.').try_fold(defaults, |value, key| value.get(key).cloned()));
-        default.is_some_and(|value| match &value.kind {
-            YamlKind::Scalar(scalar) => !scalar.text.is_empty(),
-            _ => value.list().is_some_and(|items| !items.is_empty()),
-        })
     }
 
     fn has_module(&self, module: &str) -> bool {
@@ -308,6 +298,7 @@ impl<'a> NodeValues<'a> {
     /// The value with all of its markers replaced.
     pub(super) fn expand(&mut self, value: &YamlValue) -> Option<YamlValue> {
         self.resolve_all(value);
+        self.expanded_size = self.check_size(value)?;
         self.has_read_foreign_value |= self.lookups.has_foreign_value(value);
         self.lookups.expand(value, self.node_file.number)
     }

@@ -10,6 +10,11 @@ use suil_base::data::{LookupQuery, YamlEntry, YamlKind, YamlValue, yaml_value::L
 /// The largest number of values of which each reads the next.
 const DEEPEST: usize = 100;
 
+/// The largest number of values that tags add to the data of a node. Values that contain each other twice would double with each step.
+const MOST_VALUES: usize = 100_000;
+/// A text counts as one further value for each of these bytes.
+const BYTES_OF_A_VALUE: usize = 1024;
+
 /// The answer to a `!VALUE`, a `!TEXT` or a `!FILE`.
 #[derive(Clone, Debug, Default)]
 pub struct OwnValue {
@@ -19,6 +24,8 @@ pub struct OwnValue {
     pub is_unknown: bool,
     /// As [`NodeValues::has_read_foreign_value`].
     pub is_foreign: bool,
+    /// The number of values in it. A lookup of other nodes counts as one.
+    pub size: usize,
     /// The place where the value of a `!VALUE` was written.
     pub source: Option<Place>,
     /// The other things that were read: a path, and the place of its value unless it is a fact.
@@ -34,7 +41,7 @@ impl NodeValues<'_> {
             YamlKind::List(list) => {
                 for item in list.iter() {
                     self.resolve_all(item);
-                    self.warn_of_lost_keys(item);
+                    self.check_lost_keys(item);
                 }
             }
             YamlKind::Map(map) => map.values().for_each(|slot| self.resolve_all(&slot.value)),
@@ -43,7 +50,7 @@ impl NodeValues<'_> {
     }
 
     /// An item of a list is often a rule, which may allow more without one of its keys.
-    fn warn_of_lost_keys(&mut self, item: &YamlValue) {
+    fn check_lost_keys(&mut self, item: &YamlValue) {
         for (key, YamlEntry { value, .. }) in item.map().into_iter().flatten() {
             let YamlKind::Lookup(lookup) = &value.kind else { continue };
             let Some((_, own)) = self.lookups.own.get(&to_address(lookup)) else { continue };
@@ -52,12 +59,12 @@ impl NodeValues<'_> {
             }
 
             let what =
-                format!("a node has no value for `{}`, so `{key}` of this item has its default there", lookup.field);
-            let warning =
-                Problem::warning(what).at(value.place).help("move the item to a layer whose nodes all have the value");
-            if !self.cache.warnings.contains(&warning) {
-                self.cache.warnings.push(warning);
-            }
+                format!("a node has no value for `{}`, so `{key}` of this item would have its default", lookup.field);
+            let problem = Problem::new(what)
+                .at(value.place)
+                .note(format!("it is part of the data of node `{}`", self.node_file.name))
+                .help("move the item to a layer whose nodes all have the value");
+            self.problems.push(problem);
         }
     }
 
@@ -86,6 +93,7 @@ impl NodeValues<'_> {
         }
         self.trail.push((lookup.clone(), place));
         let was_foreign = std::mem::take(&mut self.has_read_foreign_value);
+        self.expanded_size = 0;
         let own = match lookup.from {
             LookupSource::Text => self.join_text(&lookup.field, place, TextUse::Data),
             LookupSource::File => self.read_file(&lookup.field, place),
@@ -96,7 +104,44 @@ impl NodeValues<'_> {
 
         // An error about the value is an error of the line that reads it.
         let value = own.value.map(|value| YamlValue { place, ..value });
-        self.lookups.own.insert(to_address(lookup), (lookup.clone(), OwnValue { value, is_foreign, ..own }));
+        let size = match &value {
+            Some(text @ YamlValue { kind: YamlKind::Scalar(_), .. }) => self.count_values(text).0,
+            _ => self.expanded_size,
+        };
+        self.lookups.own.insert(to_address(lookup), (lookup.clone(), OwnValue { value, is_foreign, size, ..own }));
+    }
+
+    /// Returns the number of values after the resolved markers are replaced. `None` if they add too many, which is a problem.
+    pub(super) fn check_size(&mut self, value: &YamlValue) -> Option<usize> {
+        let (written, added) = self.count_values(value);
+        if added <= MOST_VALUES {
+            return Some(written + added);
+        }
+
+        if self.problems.is_empty() {
+            let largest = self.lookups.own.values().map(|(_, own)| own).max_by_key(|own| own.size);
+            let place =
+                self.trail.last().map(|(_, place)| *place).or(largest.and_then(|own| Some(own.value.as_ref()?.place)));
+            let problem = Problem::new("`!VALUE` adds more than 100,000 values to the data of a node");
+            self.problems
+                .push(Problem { place, ..problem.help("check for values that contain each other several times") });
+        }
+        None
+    }
+
+    /// The numbers of written values, and of those that the node's own markers add.
+    fn count_values(&self, value: &YamlValue) -> (usize, usize) {
+        let add = |(written, added), item: &YamlValue| {
+            let (more_written, more_added) = self.count_values(item);
+            (written + more_written, added + more_added)
+        };
+        match &value.kind {
+            YamlKind::List(list) => list.iter().fold((1, 0), add),
+            YamlKind::Map(map) => map.values().map(|entry| &entry.value).fold((1, 0), add),
+            YamlKind::Lookup(lookup) => (1, self.lookups.own.get(&to_address(lookup)).map_or(0, |(_, own)| own.size)),
+            YamlKind::Scalar(scalar) => (1 + scalar.text.len() / BYTES_OF_A_VALUE, 0),
+            YamlKind::Secret(_) => (1, 0),
+        }
     }
 
     fn read_value(&mut self, lookup: &LookupQuery, place: Place) -> OwnValue {

@@ -127,7 +127,7 @@ fn every_way_to_read_a_config_in_a_template_gives_each_node_its_own_result() {
         expressions.iter().for_each(|expression| assert_equal_to_unshared(call, &format!("{{{{ {expression} }}}}")));
     }
 
-    assert_equal_to_unshared("render('t.j2')", "{{ word }}");
+    assert_equal_to_unshared("render('t.j2', dialect = 'ansible')", "{{ word }}");
     assert_equal_to_unshared("config.pairs.update(a = config.suil) or render('t.j2', config)", "{{ pairs }}");
     assert_equal_to_unshared("render('t.j2', all = config)", "{{ all.suil.node }}");
     assert_equal_to_unshared("render('t.j2', {'all': config.suil})", "{{ all.node }}");

@@ -41,6 +41,10 @@ pub struct NodeEvidence {
     pub unknown_drafts: Vec<String>,
     /// The SSH keys that the selected modules would revoke, if it were known that no other module declares them.
     pub unjudged_keys: Vec<ResourceId>,
+    /// True if suil is unsure whether the node's data has a slip.
+    pub has_unsure_data: bool,
+    /// The keys, sudo rules and groups that the plan would revoke in spite of that.
+    pub unsure_revocations: Vec<ResourceId>,
 }
 
 /// The answers to the questions that one plan raises. The plan itself has those that it shows, such as its takeovers.

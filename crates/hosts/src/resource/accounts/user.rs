@@ -106,6 +106,9 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(text) if text.contains(':') => {
             Err(from.attribute_problem(key, "contains a colon").expected("expected text without colons"))
         }
+        Some(text) if text.contains(char::is_control) => Err(from
+            .attribute_problem(key, "contains a tab or another control character")
+            .expected("expected plain text")),
         text => Ok(text),
     };
     let path = |key: &str| no_colon(key)?.map(|path| from.absolute_path(&format!("`{key}`"), &path)).transpose();

@@ -106,8 +106,10 @@ impl FileEdit {
                     return Ok(vec![self.deferred(resource, effects)]);
                 }
                 _ => {
-                    let what = format!("a file of {} bytes is too large to edit", found.size);
-                    return Err(path::unknown_state_problem(resource, &what));
+                    let what = format!("{} `{}`: the file is too large to edit", resource.kind(), resource.name());
+                    return Err(path::add_place(resource, Problem::new(what))
+                        .expected(format!("expected at most 10 MiB, found {} bytes", found.size))
+                        .help("declare the whole `file`, or change it with a `command`"));
                 }
             },
             PathType::Missing if !resource.present() => return Ok(Vec::new()),

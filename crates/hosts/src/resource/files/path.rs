@@ -26,7 +26,7 @@ pub const PATH_FACT: &str = "path";
 pub enum ContentDetail<'a> {
     /// None: for a folder, a link, or something to be removed.
     Nothing,
-    /// The content, up to 1 MiB: for edits.
+    /// The content, up to 10 MiB: for edits.
     Content,
     /// The digest, and also the content if the digest differs from this one: for the diff.
     Differing(&'a str),

@@ -101,6 +101,12 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         Some(PlainValue::Int(number)) => Some(number.to_string()),
         _ => text("value")?,
     };
+    // The programs that read such a file drop these spaces, and so would the next comparison.
+    if matches!(from.value("value"), Some(PlainValue::Str(text)) if text.trim_matches([' ', '\t']) != text) && present {
+        return Err(from
+            .attribute_problem("value", "begins or ends with a space")
+            .help("remove the space, or add the quotes that the file needs to keep it"));
+    }
     if value.is_none() && present {
         return Err(from.attribute_problem("value", "is missing").expected("expected the value of the setting"));
     }

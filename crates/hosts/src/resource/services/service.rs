@@ -108,9 +108,34 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(read_service(from)?))
 }
 
+/// The name that other distributions have for a service.
+fn find_other_name(name: &str) -> Option<&'static str> {
+    const PAIRS: [[&str; 2]; 6] = [
+        ["cron", "crond"],
+        ["ssh", "sshd"],
+        ["apache2", "httpd"],
+        ["chrony", "chronyd"],
+        ["redis-server", "redis"],
+        ["smbd", "smb"],
+    ];
+    PAIRS.into_iter().find(|pair| pair.contains(&name))?.into_iter().find(|other| *other != name)
+}
+
 /// True if the declaration has nothing but a name.
 pub fn is_bare(resource: &dyn Resource) -> bool {
     resource.kind() == KIND.name && resource.declaration().attributes.as_map().is_none_or(|map| map.is_empty())
+}
+
+/// True if the service is stopped, and its declaration has triggers but no state.
+pub fn is_left_stopped(resource: &dyn Resource, facts: &Facts) -> bool {
+    let has = |key: &&str| resource.declaration().attributes.get(key).is_some();
+    if !["restart_on", "reload_on"].iter().any(has) || ["running", "enabled", "masked"].iter().any(has) {
+        return false;
+    }
+
+    let wanted = resource.wanted();
+    let found = wanted.get("unit").and_then(PlainValue::as_str).map(|unit| UnitState::read(facts, unit));
+    matches!(found, Some(Ok(found)) if found.load == "loaded" && !found.is_up())
 }
 
 /// The meaning of a bare declaration, if no other one says whether the service runs.
@@ -553,9 +578,12 @@ impl ServiceResource {
                 return Ok(Vec::new());
             }
         } else if !self.may_be_installed(effects) && self.masked != Some(true) {
-            return Err(self
-                .problem("the unit does not exist on the node")
-                .help("declare the package or the unit that provides it before the service"));
+            let problem = self.problem("the unit does not exist on the node");
+            let advice = "declare the package or the unit that provides it before the service";
+            return Err(match find_other_name(&self.normal_name()) {
+                Some(other) => problem.help(format!("did you mean `{other}`? If not, {advice}")),
+                None => problem.help(advice),
+            });
         }
         let must_end = |state: Option<bool>| state == Some(false) && self.may_be_installed(effects);
         let expected = UnitState::after_install(must_end(self.running), must_end(self.enabled));

@@ -1,5 +1,6 @@
 //! Runs the hooks of a batch on the control machine.
 
+use super::plan_inputs::PlanInputs;
 use crate::catalogue::BatchHook;
 use crate::node::{CommandResult, LocalCommand};
 use crate::plan::HookGroup;
@@ -31,7 +32,7 @@ impl HookCall<'_> {
     /// Runs the hook until it ends or a stop is requested.
     ///
     /// # Errors
-    /// It could not be started, failed, or was terminated.
+    /// It could not be started, failed, was terminated, or has changed a file that the plan has read.
     pub async fn run(&self, runner: &HostRunner) -> Result<(), Problem> {
         let context = &runner.context;
         let nodes: Vec<String> = self.group.nodes.iter().map(|node| (*node).to_owned()).collect();
@@ -45,15 +46,26 @@ impl HookCall<'_> {
             variables: &variables,
             limit: self.hook.timeout,
         };
+        let inputs = PlanInputs::read(context);
         let returned = chore.run(runner.cancellation.wait_for_second_request()).await;
         let mask = context.vault.mask();
         let output = returned.as_ref().map(|returned| mask.apply(&String::from_utf8_lossy(&returned.output)));
         let output = output.unwrap_or_default();
-        let problem = self.problem(&returned, &output);
+        let problem = self.problem(&returned, &output).or_else(|| self.check_inputs(&inputs, context.workspace.root()));
         let seconds = returned.map_or(0.0, |returned| returned.seconds);
         let ended = (seconds, problem.as_ref().map(|problem| problem.what.as_str()), output.as_str());
         runner.observer.event(&HostRunEvent::Hook { hook, batch, of, nodes: &nodes, ended: Some(ended) });
         problem.map_or(Ok(()), Err)
+    }
+
+    fn check_inputs(&self, inputs: &PlanInputs, root: &Path) -> Option<Problem> {
+        let changed_file = inputs.find_changed_file()?;
+        let real_root = root.canonicalize().ok();
+        let shown_path = real_root.and_then(|root| changed_file.strip_prefix(root).ok()).unwrap_or(changed_file);
+
+        let what = format!("`{}` has changed `{}`, which the plan has already read", self.name, shown_path.display());
+        let problem = Problem::new(what).at(self.hook.place).note("the nodes would get the old content");
+        Some(problem.help("build the file before suil plans, as in `make && suil apply`"))
     }
 
     fn variables(&self) -> Vec<(&'static str, String)> {

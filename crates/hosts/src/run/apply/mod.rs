@@ -3,3 +3,4 @@
 pub mod apply_nodes;
 pub mod apply_plan;
 mod hook_call;
+mod plan_inputs;

@@ -76,7 +76,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
     };
     runner.wait_for_earlier_run(&mut session).await?;
     let evidence = NodeEvidence { finished_work: session.take_finished_work(), ..NodeEvidence::default() };
-    let PreparedNode { entry, target, desired: early, .. } = prepared;
+    let PreparedNode { entry, target, desired: early, has_unsure_data, .. } = prepared;
     let probe = session.probe()?.to_plain_value();
     let system = NodeSystem::from_facts(&probe).map_err(|words| Problem::new(format!("node `{node}`: {words}")))?;
 
@@ -114,7 +114,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
         collected,
         recorded,
         entry,
-        evidence,
+        evidence: NodeEvidence { has_unsure_data, ..evidence },
         bystanders,
         probe,
         read_at,

@@ -27,8 +27,9 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let list = &memory.managed;
 
     let mut parts_only = !options.modules.is_empty();
-    let has_setting = context.workspace.always_prunes() && !parts_only && !options.only_reads_facts;
-    let prunes = options.prune || has_setting;
+    let is_sure = !evidence.has_unsure_data;
+    let has_setting = context.workspace.always_prunes() && !parts_only && !options.only_reads_facts && is_sure;
+    let prunes = options.prune && is_sure || has_setting;
     let declared = DeclaredResources::new(desired.resources());
     let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.part_of().is_some());
     let may_remove_parts = || {
@@ -85,8 +86,11 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let has_removals = !leftovers.removals().is_empty() || !memberships.is_empty();
     let other_names = memory.other_names.keys().filter(|_| has_removals);
     let other_lists: Vec<FactRequest> = other_names.map(|name| request_managed_list(name)).collect();
-    let changes =
-        if parts_only { LastingChanges::default() } else { LastingChanges::find(&memory, &resources, &entry.modules) };
+    let changes = if parts_only || !is_sure {
+        LastingChanges::default()
+    } else {
+        LastingChanges::find(&memory, &resources, &entry.modules)
+    };
     read_missing_facts(
         session,
         facts,
@@ -125,6 +129,9 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     }
     leftovers.revoke_memberships(&memberships, &other_memory.managed, &memory, facts);
     leftovers.add_boot_links(&boot_links, list, facts);
+    if !is_sure {
+        evidence.unsure_revocations = leftovers.postpone_for_unsure_data(facts);
+    }
 
     if let Some(survey) = leftovers.prepare_dormant_survey(list, &resources, facts) {
         let answer = ask_about_packages(session, &survey.script).await?;

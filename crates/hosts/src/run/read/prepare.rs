@@ -1,6 +1,8 @@
 //! Finds all problems that can be found before suil connects to a node.
 
-use crate::catalogue::{BrokenNode, Catalogue, LookupResult, NodeEntry, add_lookup_sources, add_replaced_values};
+use crate::catalogue::{
+    BrokenNode, Catalogue, DataSlip, LookupResult, NodeEntry, add_lookup_sources, add_replaced_values, find_data_slips,
+};
 use crate::node::transport::host_key::pin_host_key;
 use crate::node::{NodeTarget, OPEN_NODES, Transport};
 use crate::plan::{DesiredState, Vault};
@@ -15,6 +17,8 @@ pub struct PreparedNode {
     pub target: NodeTarget,
     /// `None` if the node was never probed, since its OS layer is not known yet, or if its turn has not come.
     pub desired: Option<DesiredState>,
+    /// True if suil is unsure whether its data has a slip.
+    pub has_unsure_data: bool,
     /// Set until the modules are evaluated: the lookups of the catalogue, for the problems of the node.
     pending: Option<Arc<[LookupResult]>>,
 }
@@ -54,14 +58,23 @@ pub fn prepare_usable_nodes(
     });
 
     let reads: Arc<[LookupResult]> = catalogue.reads.as_slice().into();
+    let slips =
+        if options.only_reads_facts { Vec::new() } else { find_data_slips(&context.workspace, &catalogue.entries) };
     let (mut prepared, mut broken) = (Vec::with_capacity(catalogue.entries.len()), Vec::new());
     for entries in catalogue.entries.chunks(OPEN_NODES) {
         let is_first = prepared.is_empty();
         let found = parallel_map(entries, |entry| {
+            let own_slips = slips.iter().filter(|slip| slip.concerns(&context.workspace, entry));
+            let (errors, doubts): (Vec<&DataSlip>, Vec<_>) = own_slips.partition(|slip| slip.is_certain());
+            if !errors.is_empty() {
+                return Err(errors.into_iter().map(|slip| slip.problem.clone()).collect());
+            }
+
             entry.check_lookups_are_complete(context.workspace.facts())?;
             let target = build_target(&context.vault, entry, options.login_user.as_deref());
             let target = target.map_err(|problems| explain_problems(context, entry, &reads, problems))?;
-            let node = PreparedNode { entry: entry.clone(), target, desired: None, pending: Some(reads.clone()) };
+            let (has_unsure_data, pending) = (!doubts.is_empty(), Some(reads.clone()));
+            let node = PreparedNode { entry: entry.clone(), target, desired: None, has_unsure_data, pending };
             if is_first || entry.modules.iter().any(|name| context.modules.list_layer_modules().contains(name)) {
                 return node.evaluate(context, options);
             }

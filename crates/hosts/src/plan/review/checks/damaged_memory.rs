@@ -13,6 +13,10 @@ const LIST_FILE: &str = "/var/lib/suil/managed";
 pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
     let Err(reason) = &memory.pending_triggers else { return Vec::new() };
+    if input.facts.lacks_answers() {
+        let is_reported = matches!(memory.list_state, ListState::Unreadable(_));
+        return Vec::from_iter((!is_reported).then(|| report_unreadable(input, explain_missing_answer(reason))));
+    }
 
     let problem = Problem::new("its pending triggers cannot be read").note(reason).help(
         "check the owner of the file `owed` and of its folder. If the file is damaged, remove it, and then restart services and repeat commands by hand",
@@ -23,6 +27,10 @@ pub(super) fn check_triggers(input: &ReviewInput<'_>) -> Vec<Concern> {
 pub(super) fn check_list(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
     if let ListState::Unreadable(reason) = &memory.list_state {
+        if input.facts.lacks_answers() {
+            return vec![report_unreadable(input, explain_missing_answer(reason))];
+        }
+
         let problem = Problem::new("the list of what suil manages there cannot be read")
             .note(reason)
             .help("check the owner of that path on the node; if you remove the list, suil creates a new one");
@@ -31,6 +39,12 @@ pub(super) fn check_list(input: &ReviewInput<'_>) -> Vec<Concern> {
 
     let problem = explain_broken_lines(&memory.broken_lines);
     Vec::from_iter(problem.map(|problem| Concern::new(Rule::DamagedMemory, input.name_node(problem))))
+}
+
+fn explain_missing_answer(reason: &str) -> Problem {
+    Problem::new("it has not answered all questions about its state")
+        .note(reason)
+        .help("find out what keeps the node busy, and try again")
 }
 
 /// A plan without these files may lack a restart, and its run could not record what it has done. Reading facts needs neither.
@@ -53,6 +67,10 @@ fn explain_broken_lines(lines: &[String]) -> Option<Problem> {
 pub(super) fn check_unproven_runs(input: &ReviewInput<'_>) -> Vec<Concern> {
     let record = input.desired.list_names().find_map(|name| UnprovenRuns::read(name, input.facts));
     let Some(Err(error)) = record else { return Vec::new() };
+    if input.facts.lacks_answers() {
+        let is_reported = NodeMemory::read(input.facts).pending_triggers.is_err();
+        return Vec::from_iter((!is_reported).then(|| report_unreadable(input, explain_missing_answer(&error))));
+    }
 
     let problem = Problem::new("the checks of an earlier run have not passed, and their record is damaged")
         .note(error)

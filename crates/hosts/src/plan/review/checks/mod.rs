@@ -25,12 +25,14 @@ mod rotated_passwords;
 mod scripts;
 mod shared_steps;
 mod staying_lines;
+mod stopped_listeners;
 mod stopped_services;
 mod takeovers;
 mod unknown_facts;
 mod unknown_packages;
 mod unreplaced_variables;
 mod unselected_modules;
+mod unsure_data;
 
 pub use obstacles::list_obstacle_scripts;
 
@@ -71,6 +73,9 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     machine_names::check_names,
     damaged_memory::check_list,
     left_behind::check_drafts,
+    stopped_listeners::check_triggered_services,
+    unsure_data::check_revocations,
+    unsure_data::check_grown_lookups,
     unselected_modules::check_removals,
     unselected_modules::check_listeners,
     left_behind::check_staying_rights,

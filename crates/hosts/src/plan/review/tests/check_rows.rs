@@ -86,10 +86,10 @@ const ROWS: &[CheckRow] = &[
             "modules: [resources]\nvars: {{app: a}}\nresources:\n  file a: {{name: {name}}}\n"
         ))
     }),
-    (Rule::BracesInText, "`{{ app }}` is not replaced", |fires| {
-        let text = choose(fires, "'{{ app }}'", "'{{ instance }}'");
+    (Rule::BracesInText, "`{{ prot }}` is not replaced", |fires| {
+        let text = choose(fires, "'{{ prot }}'", "'{{ instance }}'");
         ReviewCase::with_data(&format!(
-            "modules: [resources]\nvars: {{app: a}}\nresources:\n  file /srv/a: {{content: {text}}}\n"
+            "modules: [resources]\nvars: {{port: 80}}\nresources:\n  file /srv/a: {{content: {text}}}\n"
         ))
     }),
     (Rule::WindowsScript, "script with Windows line ends", |fires| {
@@ -169,6 +169,22 @@ const ROWS: &[CheckRow] = &[
         ReviewCase::new("service('shop')")
             .change("service", None, &[("load", "loaded")])
             .remember(&format!("applied\tr1 - {earlier} service shop\tmade\n"))
+    }),
+    (Rule::StoppedListener, "is not running, and stays stopped", |fires| {
+        let state = choose(fires, "", ", running = False");
+        ReviewCase::new(&format!("file('/srv/a', content = 'a'), service('shop', restart_on = ['file /srv/a']{state})"))
+            .change("service", None, &[("load", "loaded"), ("active", "inactive")])
+    }),
+    (Rule::UnsureRevocation, "still valid: sudoer anna", |fires| {
+        write_file().edit(|case| {
+            case.node_evidence
+                .unsure_revocations
+                .extend(fires.then(|| crate::resource::ResourceId::new("sudoer", "anna")))
+        })
+    }),
+    (Rule::GrownLookup, "finds more", |fires| {
+        let lookup = fires.then(|| ("vars.key".to_owned(), Problem::new("the lookup finds more")));
+        write_file().remember("file\t/srv/a\tmade\n").edit(|case| case.desired.grown_lookups.extend(lookup))
     }),
     (Rule::StatelessService, "would no longer be started and enabled", |fires| {
         let bare = digest_attributes(&crate::resource::services::service::build_bare_attributes());
