@@ -1,11 +1,11 @@
-# shellcheck shell=sh disable=SC2154,SC2030,SC2031
+# shellcheck shell=sh disable=SC2154,SC2030,SC2031,SC2034
 # Keeps the list of managed resources right after a crash, which takes the session's folder with it. A session that changes the node has
 # the file `unlisted-SESSION` beside the list, and removes it at its end. The next session adds a file that is left to the list.
 #
 # The file begins with three lines: the process and start time of the session, its folder, and the name of the node. Each further line is one of:
-#   KIND NAME made|found|gone   a change of the list
-#   ? KIND NAME PATH            a coming operation creates this resource. With a PATH, it has done so if the path exists
-#   ! PATH                      a temporary file or folder
+#   `KIND NAME made|found|gone`   a change of the list
+#   `? KIND NAME PATH`            a coming operation creates this resource. With a PATH, it has done so if the path exists
+#   `! PATH`                      a temporary file or folder
 
 # managed_open_notes NODE: only for the session's own shell.
 managed_open_notes() {

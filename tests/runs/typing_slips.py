@@ -19,7 +19,14 @@ from typing import Any
 
 from fleet_node import ROOT, write_file
 
-RECIPES = ["any-package", "database-dumps", "own-module", "php-site", "secure-server", "take-over"]
+RECIPES = [
+    "any-package",
+    "database-dumps",
+    "own-module",
+    "php-site",
+    "secure-server",
+    "take-over",
+]
 ROLE = "data/roles/server.yaml"
 SITE = "data/sites/berlin.yaml"
 SECRET = "!ENC[…]"
@@ -47,7 +54,11 @@ class Slip:
 def read_recipe(name: str) -> dict[str, str]:
     """Returns the files of a recipe. The sections of its role are spread over the layers, as in a larger workspace."""
     page = (ROOT / f"docs/recipes/{name}.md").read_text()
-    blocks = re.findall(r"^```\w+ ((?:data/roles|modules|templates|files)/\S+)\n(.*?)^```$", page, re.M | re.S)
+    blocks = re.findall(
+        r"^```\w+ ((?:data/roles|modules|templates|files)/\S+)\n(.*?)^```$",
+        page,
+        re.M | re.S,
+    )
     files = FILES_OF_EVERY_RECIPE | dict(blocks)
 
     role = files[ROLE].replace("AAAA…", SSH_KEY)
@@ -79,7 +90,11 @@ def choose_slip(files: dict[str, str], chance: random.Random) -> Slip:
     is_in_name = chance.random() < 0.25
     text = path if is_in_name else files[path]
 
-    words = [word for word in WORD.finditer(text) if "#" not in text[: word.start()].rpartition("\n")[2]]
+    words = [
+        word
+        for word in WORD.finditer(text)
+        if "#" not in text[: word.start()].rpartition("\n")[2]
+    ]
     word = chance.choice(words[1:] if is_in_name else words)
     wrong_word = mistype(word[0], chance)
     changed = text[: word.start()] + wrong_word + text[word.end() :]
@@ -91,7 +106,13 @@ def choose_slip(files: dict[str, str], chance: random.Random) -> Slip:
 
 
 def run_suil(suil: Path, folder: Path, *words: str) -> tuple[int, Any]:
-    ran = subprocess.run([suil, *words, "--output", "json"], check=False, cwd=folder, capture_output=True, text=True)
+    ran = subprocess.run(
+        [suil, *words, "--output", "json"],
+        check=False,
+        cwd=folder,
+        capture_output=True,
+        text=True,
+    )
     return ran.returncode, json.loads(ran.stdout or "null")
 
 
@@ -100,7 +121,10 @@ def judge_workspace(suil: Path, folder: Path) -> str:
     if result is None:
         return "crash"
     if status != 0:
-        names_place = any(problem.get("file") or "data/" in problem["what"] for problem in result["problems"])
+        names_place = any(
+            problem.get("file") or "data/" in problem["what"]
+            for problem in result["problems"]
+        )
         return "refused" if names_place else "refused without a place"
     if "suil prunes nothing" in json.dumps(result["problems"]):
         return "held back"
@@ -108,19 +132,28 @@ def judge_workspace(suil: Path, folder: Path) -> str:
     status, result = run_suil(suil, folder, "diff", "HEAD")
     if status != 0:
         return "refused"
-    changes = Counter(resource["change"] for node in result["nodes"] for resource in node["resources"])
+    changes = Counter(
+        resource["change"] for node in result["nodes"] for resource in node["resources"]
+    )
     if not changes:
         return "unchanged"
 
     # A plan shows another name as an addition beside the removal.
-    return "silent removal" if changes["removed"] and not changes["added"] else "another value"
+    return (
+        "silent removal"
+        if changes["removed"] and not changes["added"]
+        else "another value"
+    )
 
 
 def try_slip(suil: Path, original: Path, slip: Slip) -> str:
     with tempfile.TemporaryDirectory(prefix="typing-slip-") as temporary:
         folder = Path(shutil.copytree(original, Path(temporary) / "workspace"))
         (folder / slip.path).unlink()
-        write_file(folder / slip.new_path, slip.new_text.replace(SECRET, (original / ".git/secret").read_text()))
+        write_file(
+            folder / slip.new_path,
+            slip.new_text.replace(SECRET, (original / ".git/secret").read_text()),
+        )
         return judge_workspace(suil, folder)
 
 
@@ -129,7 +162,12 @@ def commit_recipe(suil: Path, folder: Path, files: dict[str, str]) -> None:
         write_file(folder / path, text)
 
     subprocess.run([suil, "keygen"], cwd=folder, check=True, capture_output=True)
-    secret = subprocess.check_output([suil, "encrypt", "--from-stdin"], cwd=folder, input="a-long-password", text=True).strip()
+    secret = subprocess.check_output(
+        [suil, "encrypt", "--from-stdin"],
+        cwd=folder,
+        input="a-long-password",
+        text=True,
+    ).strip()
     files["data/common.yaml"] = (folder / "data/common.yaml").read_text()
     for path, text in files.items():
         write_file(folder / path, text.replace(SECRET, secret))
@@ -140,15 +178,23 @@ def commit_recipe(suil: Path, folder: Path, files: dict[str, str]) -> None:
 
     status, result = run_suil(suil, folder, "validate")
     if status != 0 or result["problems"]:
-        raise SystemExit(f"the recipe {folder.name} has problems without a slip: {result}")
+        raise SystemExit(
+            f"the recipe {folder.name} has problems without a slip: {result}"
+        )
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
+    parser = argparse.ArgumentParser(
+        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
+    )
     target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
-    parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil")
+    parser.add_argument(
+        "--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil"
+    )
     parser.add_argument("--count", type=int, default=1000, help="the number of slips")
-    parser.add_argument("--seed", type=int, default=0, help="the seed of the first slip")
+    parser.add_argument(
+        "--seed", type=int, default=0, help="the seed of the first slip"
+    )
     args = parser.parse_args()
 
     verdicts = Counter[str]()
@@ -166,7 +212,10 @@ def main() -> None:
             if verdict in FAILURES:
                 print(f"seed {seed}: {verdict}: {name}: {slip.description}", flush=True)
 
-    print("typing slips:", ", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common()))
+    print(
+        "typing slips:",
+        ", ".join(f"{count} {verdict}" for verdict, count in verdicts.most_common()),
+    )
     raise SystemExit(any(verdicts[failure] for failure in FAILURES))
 
 

@@ -22,7 +22,7 @@ pub(super) enum SlipScope {
     AllNodes,
     Nodes(BTreeSet<Arc<str>>),
     NodesWithModule(String),
-    /// The nodes that would read this path below `data/`. `*` stands for any system.
+    /// The nodes that would read this path below `data/`. `*` matches any system.
     ReadersOf(String),
 }
 

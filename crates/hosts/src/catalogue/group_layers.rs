@@ -31,7 +31,7 @@ pub(super) fn find_misspelt_groups(workspace: &Workspace, entries: &[NodeEntry])
     for entry in entries {
         entry.groups.iter().for_each(|(key, name)| members.entry((&**key, &**name)).or_default().push(entry));
     }
-    if workspace.groups().into_iter().next().is_none() {
+    if workspace.groups().is_empty() {
         return Vec::new();
     }
 

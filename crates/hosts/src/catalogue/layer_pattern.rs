@@ -151,7 +151,7 @@ impl LayerPattern {
         globs.iter().all(|glob| parts.next().is_some_and(|part| glob.matches(part))) && parts.next().is_none()
     }
 
-    /// The bytes of a matching path that each of suil's own variables stands for.
+    /// The position of each of suil's own variables in a matching path.
     pub fn find_variables(&self, path: &str) -> Vec<(PatternVariable, Range<usize>)> {
         let to_variable = |(part, range): (&PatternPart, _)| match part {
             PatternPart::Name(variable) => Some((*variable, range)),

@@ -58,7 +58,7 @@ impl Leftover {
         self.origin == ManagedOrigin::Made && self.kept.is_none() && self.part_of.is_none() && !self.is_covered
     }
 
-    /// Asks whether suil has removed a file of others from the folder of this setting, such as the only pool that PHP comes with.
+    /// Asks whether suil has removed a file that it did not create from the folder of this setting, such as the only pool that PHP comes with.
     pub(super) fn request_removed_neighbour(&self) -> Option<FactRequest> {
         let folder = parent_folder(self.removal.claim()?.0);
         if self.origin != ManagedOrigin::Made || !folder.ends_with(".d") {

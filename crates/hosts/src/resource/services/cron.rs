@@ -56,7 +56,7 @@ const CROND: &str = "/usr/sbin/crond";
 #[derive(Debug)]
 struct CronResource {
     file: FileResource,
-    /// Has the command and its variables if they cannot stand in the crontab, and is absent otherwise.
+    /// Has the command and its variables if they do not fit in the crontab, and is absent otherwise.
     script: PrivateFile,
     /// The file as it would be without the script. Ansible's twins of the job are found by it.
     written_crontab: String,

@@ -27,7 +27,7 @@ struct CronVariable {
     is_secret: bool,
 }
 
-/// The script of a job that cannot stand in the crontab. It is not in `/etc/cron.d`, which the job's user may be unable to enter.
+/// The script of a job that does not fit in the crontab. It is not in `/etc/cron.d`, which the job's user may be unable to enter.
 pub(super) fn find_script_path(job: &str) -> String {
     format!("/etc/suil-cron/{job}")
 }

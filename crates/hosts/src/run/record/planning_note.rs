@@ -1,5 +1,4 @@
-//! `.runs/planning` stands for an apply that has no record yet. If that apply is stopped, an undo must not take the run before it for
-//! the last one.
+//! `.runs/planning` marks an apply that has no record yet. If that apply is stopped, an undo must not take back the run before it.
 
 use crate::plan::undo::StoppedRun;
 use std::path::{Path, PathBuf};
