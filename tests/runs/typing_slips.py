@@ -90,11 +90,7 @@ def choose_slip(files: dict[str, str], chance: random.Random) -> Slip:
     is_in_name = chance.random() < 0.25
     text = path if is_in_name else files[path]
 
-    words = [
-        word
-        for word in WORD.finditer(text)
-        if "#" not in text[: word.start()].rpartition("\n")[2]
-    ]
+    words = [word for word in WORD.finditer(text) if "#" not in text[: word.start()].rpartition("\n")[2]]
     word = chance.choice(words[1:] if is_in_name else words)
     wrong_word = mistype(word[0], chance)
     changed = text[: word.start()] + wrong_word + text[word.end() :]
@@ -121,10 +117,7 @@ def judge_workspace(suil: Path, folder: Path) -> str:
     if result is None:
         return "crash"
     if status != 0:
-        names_place = any(
-            problem.get("file") or "data/" in problem["what"]
-            for problem in result["problems"]
-        )
+        names_place = any(problem.get("file") or "data/" in problem["what"] for problem in result["problems"])
         return "refused" if names_place else "refused without a place"
     if "suil prunes nothing" in json.dumps(result["problems"]):
         return "held back"
@@ -132,18 +125,12 @@ def judge_workspace(suil: Path, folder: Path) -> str:
     status, result = run_suil(suil, folder, "diff", "HEAD")
     if status != 0:
         return "refused"
-    changes = Counter(
-        resource["change"] for node in result["nodes"] for resource in node["resources"]
-    )
+    changes = Counter(resource["change"] for node in result["nodes"] for resource in node["resources"])
     if not changes:
         return "unchanged"
 
     # A plan shows another name as an addition beside the removal.
-    return (
-        "silent removal"
-        if changes["removed"] and not changes["added"]
-        else "another value"
-    )
+    return "silent removal" if changes["removed"] and not changes["added"] else "another value"
 
 
 def try_slip(suil: Path, original: Path, slip: Slip) -> str:
@@ -178,23 +165,15 @@ def commit_recipe(suil: Path, folder: Path, files: dict[str, str]) -> None:
 
     status, result = run_suil(suil, folder, "validate")
     if status != 0 or result["problems"]:
-        raise SystemExit(
-            f"the recipe {folder.name} has problems without a slip: {result}"
-        )
+        raise SystemExit(f"the recipe {folder.name} has problems without a slip: {result}")
 
 
 def main() -> None:
-    parser = argparse.ArgumentParser(
-        description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter
-    )
+    parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     target = Path(os.environ.get("CARGO_TARGET_DIR", ROOT / "target"))
-    parser.add_argument(
-        "--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil"
-    )
+    parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil")
     parser.add_argument("--count", type=int, default=1000, help="the number of slips")
-    parser.add_argument(
-        "--seed", type=int, default=0, help="the seed of the first slip"
-    )
+    parser.add_argument("--seed", type=int, default=0, help="the seed of the first slip")
     args = parser.parse_args()
 
     verdicts = Counter[str]()
