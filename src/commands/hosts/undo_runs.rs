@@ -14,6 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::OriginalVerb;
 use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::{HostDriver, UndoRound};
+use suil_hosts::run::record::planning_note::{read_planning_note, remove_planning_note};
 
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::catalogue::NodeSelection;
@@ -123,7 +124,7 @@ fn select_run_and_nodes(
     let history = RunHistory::open(loaded.workspace.root())?;
     if options.run.is_none() && !options.chooses_nothing() {
         // The journals of the nodes are enough for an undo, so a damaged record does not stop it.
-        let unplanned_run = suil_hosts::run::record::planning_note::read_planning_note(loaded.workspace.root());
+        let unplanned_run = read_planning_note(loaded.workspace.root());
         let stopped_run = unplanned_run.or_else(|| history.find_stopped_run().ok().flatten());
         return Ok((UndoChoice { stopped_run, ..choice }, selected));
     }
@@ -232,6 +233,10 @@ impl UndoRun<'_> {
         };
 
         let is_undone = self.outcomes.values().any(|outcome| matches!(outcome, NodeOutcome::Done { .. }));
+        if is_undone {
+            remove_planning_note(self.view.driver.context.workspace.root());
+        }
+
         let reminder = "Your data still has this change. Revert it, or the next apply will repeat it.\n";
         let summary = || self.view.driver.mask().apply_to_plain_value(&summarize_outcomes(&self.outcomes, None));
         ui::print_result(self.context.output, || String::from(if is_undone { reminder } else { "" }), summary)?;

@@ -138,3 +138,21 @@ fn an_undo_does_not_skip_a_run_that_was_stopped_while_it_planned() {
         assert_eq!(sandbox.read_node_file("conf"), "one", "{signal:?}");
     }
 }
+
+#[test]
+fn after_the_undo_of_a_killed_run_the_next_undo_takes_the_run_before_it() {
+    let sandbox = NodeSandbox::new(&[]);
+    apply(&sandbox, &["file @/conf: {content: one}"]);
+    apply(&sandbox, &["file @/conf: {content: two}"]);
+
+    let wait =
+        "command a: {run: 'touch @.begun; while [ -e @.hold ]; do sleep 0.1; done', unless: 'false', undo: 'true'}";
+    sandbox.resources(&["file @/conf: {content: three}", wait]);
+    fs::write(find_signal_file(&sandbox, "hold"), "").expect("written");
+    stop_at_pause(&sandbox, sandbox.start(&["apply", "--node", NODE, "--confirm"]), Signal::KILL);
+
+    for content in ["two", "one"] {
+        sandbox.suil(&["undo", "--node", NODE, "--confirm"]).expect(0);
+        assert_eq!(sandbox.read_node_file("conf"), content);
+    }
+}

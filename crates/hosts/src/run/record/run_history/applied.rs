@@ -60,16 +60,19 @@ impl RunRecord {
 }
 
 impl RunHistory {
-    /// Returns the last run that was to change nodes, if that is an apply which was stopped.
+    /// Returns the last apply that was to change nodes, if it was stopped, and nothing was undone since.
     pub fn find_stopped_run(&self) -> Result<Option<StoppedRun>, Problem> {
         for run in self.all() {
             let summary = run.summary()?;
+            if summary.mode == RunMode::Undo.as_str() && !run.list_undone_runs()?.is_empty() {
+                return Ok(None);
+            }
+
             let was_killed = summary.state == super::HostRunState::Unfinished;
-            let is_apply = summary.mode == RunMode::Apply.as_str();
-            if !(is_apply && was_killed || run.was_applied()?) {
+            if summary.mode != RunMode::Apply.as_str() || !was_killed && !run.was_applied()? {
                 continue;
             }
-            if !is_apply || !was_killed && summary.exit != Some(INTERRUPTED_EXIT) {
+            if !was_killed && summary.exit != Some(INTERRUPTED_EXIT) {
                 return Ok(None);
             }
 
