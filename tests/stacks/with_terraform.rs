@@ -29,6 +29,7 @@ mod state_identity; // states that have moved, are in workspaces, or could not b
 mod state_readers; // states that are read in modules and in workspaces
 mod state_surgery; // `suil infra surgery`
 mod states_in_s3; // the same guards of states with a remote backend
+mod typing_slips; // slips in dependencies and in variable files
 mod user_commands; // Terraform's own commands and surgery for any stack, and the log of an apply
 mod working_folders; // workspaces and data folders, whatever is exported or selected
 mod written_files; // files that a plan or an apply writes

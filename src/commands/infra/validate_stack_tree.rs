@@ -20,6 +20,12 @@ pub fn validate_stack_tree(tree: &StackTreeArgs, context: &CliContext) -> CliRes
     warnings.extend(checked.warnings.iter().cloned());
     // Other commands do not need the schedule, so they work without it.
     checked.errors.extend(warnings.extract_if(.., |warning| warning.code == WarningCode::DriftSchedule));
+    for missing in
+        graph.stacks.iter().flat_map(|stack| graph::missing_dependencies::list_missing_dependencies(graph, stack))
+    {
+        warnings.retain(|warning| (warning.code, &warning.subject) != (missing.code, &missing.subject));
+        checked.errors.push(missing);
+    }
 
     let stacks = graph.stacks.iter().filter(|stack| !stack.external).count();
     let counts = [

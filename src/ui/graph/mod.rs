@@ -15,7 +15,7 @@ pub use mermaid::render_mermaid;
 use std::collections::{HashMap, HashSet};
 use std::path::Path;
 use suil_base::core::plural::format_count;
-use suil_base::core::{FileId, Place, PlainValue, Problem, Problems};
+use suil_base::core::{PlainValue, Problem, Problems};
 use suil_terraform::graph::{GraphWarning, TreePlace, WarningCode};
 
 /// The largest number of warnings of one kind that are shown separately.
@@ -24,7 +24,6 @@ const MANY: usize = 8;
 /// Converts warnings to problems. Many similar ones are counted, and each help is shown once. `root` is the folder
 /// of their files.
 pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
-    let mut files: HashMap<&str, FileId> = HashMap::new();
     let mut told: HashMap<WarningCode, usize> = HashMap::new();
     let mut helps = HashSet::new();
     let mut problems = Problems::new();
@@ -36,8 +35,7 @@ pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
         }
         let mut problem = Problem::warning(&warning.message);
         if let Some(at) = &warning.at {
-            let file = *files.entry(&at.file).or_insert_with(|| register_file(root, &at.file));
-            problem = problem.at(Place { file, line: at.line, column: at.column, width: 0 });
+            problem = problem.at(at.to_place(root));
         }
         if let Some(help) = warning.help.as_ref().filter(|help| helps.insert(*help)) {
             problem = problem.help(help);
@@ -55,12 +53,6 @@ pub fn to_problems(warnings: &[GraphWarning], root: &Path) -> Problems {
             .help("`--output json` lists all")
     }));
     problems
-}
-
-fn register_file(root: &Path, file: &str) -> FileId {
-    // These files are small, since they were read to find the problem.
-    let text = suil_base::core::file::read_text(&root.join(file)).unwrap_or_default();
-    FileId::new(file, text)
 }
 
 /// A place in a few words; blank if it is missing.

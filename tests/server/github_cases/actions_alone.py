@@ -207,10 +207,10 @@ def main():
     # Drift
     world.job("schedule")
 
-    # A misspelt variable changes nothing
-    world.do("open", pull=48, files={"stacks/net/terraform.tfvars": "copys = 2\n"})
+    # A variable that the code does not declare changes nothing
+    world.do("open", pull=48, files={"stacks/net/terraform.tfvars": "spare = 2\n"})
     world.job("pull_request", 48)
-    expect("comment", world.text(48), "| no changes, 1 warning |", "Warning: Value for undeclared variable", '"copys"')
+    expect("comment", world.text(48), "| no changes, 1 warning |", "Warning: Value for undeclared variable", '"spare"')
 
     # A workflow whose jobs may not write statuses
     world.has_statuses, world.github.may_refuse, requests = False, {"repos/create-commit-status"}, len(world.github.log)

@@ -44,6 +44,27 @@ pub fn edit_distance(a: &str, b: &str) -> usize {
     rows[a.len()][b.len()]
 }
 
+/// True if one typing error, or two in a long name, turn one name into the other.
+pub fn is_similar(name: &str, other: &str) -> bool {
+    let most_edits = if name.len() < 12 { 1 } else { 2 };
+    name != other
+        && name.len().abs_diff(other.len()) <= most_edits
+        && edit_distance(&name.to_lowercase(), &other.to_lowercase()) <= most_edits
+}
+
+/// Short names, and names that differ only in a number or a letter by itself, are often meant to differ: `dns1` and `dns2`, `zone-a`
+/// and `zone-b`.
+pub fn is_misspelling(name: &str, other: &str) -> bool {
+    let list_words = |text: &str| -> Vec<String> {
+        let words = text.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 1);
+        words.map(str::to_owned).collect()
+    };
+    let list_signs = |text: &str| text.replace(char::is_alphanumeric, "");
+
+    let is_series = list_words(name) == list_words(other) && list_signs(name) == list_signs(other);
+    name.len().max(other.len()) >= 4 && is_similar(name, other) && !is_series
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -60,5 +81,22 @@ mod tests {
         assert_eq!(find_nearest("host", names), Some("ssh_host"));
         assert_eq!(find_nearest("use_sudo", names), Some("sudo"));
         assert_eq!(find_nearest("timeout", names), None);
+    }
+
+    #[test]
+    fn a_series_of_names_is_no_misspelling() {
+        for (name, other, wanted) in [
+            ("berln", "berlin", true),
+            ("Berlin", "berlin", true),
+            ("prd", "prod", true),
+            ("db-host", "db_host", true),
+            ("rack12", "rack13", false),
+            ("zone-a", "zone-b", false),
+            ("eu-west-1a", "eu-west-1b", false),
+            ("fra", "ams", false),
+            ("eu", "us", false),
+        ] {
+            assert_eq!(is_misspelling(name, other), wanted, "{name}");
+        }
     }
 }

@@ -8,7 +8,7 @@ use super::workspace::Workspace;
 use super::{NameGlob, group_layers, misspelt_variables, unread_data};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{Problem, nearest::edit_distance, problem::ProblemKind};
+use suil_base::core::{Problem, problem::ProblemKind};
 
 #[derive(Clone, Debug)]
 pub struct DataSlip {
@@ -92,47 +92,4 @@ fn list_layer_paths(workspace: &Workspace, entry: &NodeEntry) -> Vec<String> {
         }
     }
     paths
-}
-
-/// True if one typing error, or two in a long name, turn one name into the other.
-pub(super) fn is_similar(name: &str, other: &str) -> bool {
-    let most_edits = if name.len() < 12 { 1 } else { 2 };
-    name != other
-        && name.len().abs_diff(other.len()) <= most_edits
-        && edit_distance(&name.to_lowercase(), &other.to_lowercase()) <= most_edits
-}
-
-/// Short names, and names that differ only in a number or a letter by itself, are often meant to differ: `dns1` and `dns2`, `zone-a`
-/// and `zone-b`.
-pub(super) fn is_misspelling(name: &str, other: &str) -> bool {
-    let list_words = |text: &str| -> Vec<String> {
-        let words = text.split(|c: char| !c.is_alphabetic()).filter(|word| word.len() > 1);
-        words.map(str::to_owned).collect()
-    };
-    let list_signs = |text: &str| text.replace(char::is_alphanumeric, "");
-
-    let is_series = list_words(name) == list_words(other) && list_signs(name) == list_signs(other);
-    name.len().max(other.len()) >= 4 && is_similar(name, other) && !is_series
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_series_of_names_is_no_misspelling() {
-        for (name, other, wanted) in [
-            ("berln", "berlin", true),
-            ("Berlin", "berlin", true),
-            ("prd", "prod", true),
-            ("db-host", "db_host", true),
-            ("rack12", "rack13", false),
-            ("zone-a", "zone-b", false),
-            ("eu-west-1a", "eu-west-1b", false),
-            ("fra", "ams", false),
-            ("eu", "us", false),
-        ] {
-            assert_eq!(is_misspelling(name, other), wanted, "{name}");
-        }
-    }
 }

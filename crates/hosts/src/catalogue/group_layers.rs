@@ -1,12 +1,13 @@
 //! Checks the layers of groups, such as `sites/berlin.yaml`: whether a node reads each of them.
 
-use super::data_slips::{DataSlip, SlipScope, is_misspelling, is_similar};
+use super::data_slips::{DataSlip, SlipScope};
 use super::layer_pattern::{LayerPattern, PatternValues, PatternVariable};
 use super::node_entry::NodeEntry;
 use super::node_file::NodeFile;
 use super::workspace::Workspace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use suil_base::core::nearest::{is_misspelling, is_similar};
 use suil_base::core::{CollectMap, Problem, Problems};
 
 /// Warns of each node that has neither a role nor modules.

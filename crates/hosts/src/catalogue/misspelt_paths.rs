@@ -1,10 +1,10 @@
 //! Finds the layer that a file in `data/` was meant to be.
 
-use super::data_slips::{is_misspelling, is_similar};
 use super::layer_keys::YamlLayerKind;
 use super::layer_pattern::{LayerPattern, PatternVariable};
 use super::unread_files::SYSTEM_FAMILIES;
 use super::workspace::Workspace;
+use suil_base::core::nearest::{is_misspelling, is_similar};
 
 impl Workspace {
     /// Returns `None` if a node may read the file, or if it resembles no layer.

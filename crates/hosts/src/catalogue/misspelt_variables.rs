@@ -1,11 +1,12 @@
 //! Finds a variable that nothing reads, if its name resembles a variable that is read.
 
-use super::data_slips::{DataSlip, SlipScope, is_misspelling};
+use super::data_slips::{DataSlip, SlipScope};
 use super::node_entry::NodeEntry;
 use super::workspace::Workspace;
 use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use suil_base::core::nearest::is_misspelling;
 use suil_base::core::{Place, Problem};
 use suil_base::data::YamlValue;
 

@@ -21,6 +21,7 @@ mod graph_check;
 mod graph_scan;
 mod instances;
 mod layer_scan;
+pub mod missing_dependencies;
 mod model;
 mod module_source;
 pub mod orphaned_output;

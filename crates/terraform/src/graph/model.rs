@@ -284,6 +284,14 @@ pub struct TreePlace {
     pub column: u32,
 }
 
+impl TreePlace {
+    /// Reads the file, so that a message can show its line.
+    pub fn to_place(&self, root: &std::path::Path) -> Place {
+        let text = suil_base::core::file::read_text(&root.join(&self.file)).unwrap_or_default();
+        Place { file: suil_base::core::FileId::new(&self.file, text), line: self.line, column: self.column, width: 0 }
+    }
+}
+
 impl From<Place> for TreePlace {
     fn from(place: Place) -> TreePlace {
         TreePlace { file: place.path().display().to_string(), line: place.line, column: place.column }

@@ -17,6 +17,21 @@ pub fn warn_unread_files(context: &RenderContext, layer: &StackLayer) -> Result<
     Ok(find_unread_files(context, layer)?.into_iter().map(warning).collect())
 }
 
+/// Refuses the variable files in the layer's own folder that are never read. No other layer can share them.
+pub(crate) fn check_own_variable_files(context: &RenderContext, layer: &StackLayer) -> Result<()> {
+    let folder = TemplateOrigin::Layer.folder(context, layer);
+    let entries = context.sources.folder(&folder)?;
+    let unread = entries.iter().filter(|item| item.kind == SourceEntryKind::File && is_similar_name(item.text()));
+
+    let problems = Vec::from_iter(unread.map(|item| {
+        let path = context.sources.display_path(&folder.join(&item.name));
+        Problem::new(format!("`{}` is never read, so its values would not be applied", path.display()))
+            .help("write them in a file named `<name>.tfvars`, or move this file out of the layer's folder")
+            .kind(suil_base::core::problem::ProblemKind::Refused)
+    }));
+    if problems.is_empty() { Ok(()) } else { Err(problems) }
+}
+
 /// The files around a layer that look like its input but are not read, each with a hint at what is read.
 ///
 /// # Errors

@@ -2,7 +2,6 @@
 
 use super::approved_plan::{ApprovedPlan, ApprovedPlans};
 use super::rules::{ApplyFacts, TaskResult, is_done, is_indirect};
-use super::shared_states::refuse_shared_states;
 use super::stack_run::{PhaseResult, StackRun};
 use super::stack_status::NewPlan;
 use super::stack_step::{ApplyRecorder, ApplyResult, StackPlan};
@@ -22,11 +21,11 @@ impl StackRun<'_> {
     /// # Errors
     /// A lock is held by another run, or the store cannot be written. Then nothing was applied.
     pub fn apply(&mut self, bases: &ApprovedPlans, review: SecondReview<'_>) -> Result<(), Problem> {
-        let taken =
-            refuse_shared_states(&self.environment.root, self.graph, self.set.units.iter().map(|unit| &unit.stack))
-                .and_then(|()| self.lock())
-                .and_then(|()| self.record_approved_plans(bases))
-                .and_then(|()| self.advance(StackRunState::Applying));
+        let taken = self
+            .check_graph()
+            .and_then(|()| self.lock())
+            .and_then(|()| self.record_approved_plans(bases))
+            .and_then(|()| self.advance(StackRunState::Applying));
         if let Err(problem) = taken {
             self.unlock();
             // This fails for a superseded run, whose state is already recorded.

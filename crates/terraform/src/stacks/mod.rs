@@ -52,6 +52,7 @@ mod state_version;
 mod terraform_session;
 mod terraform_stack;
 mod tree_overlay;
+mod unread_variables;
 mod unsaved_state;
 mod user_commands;
 mod written_files;

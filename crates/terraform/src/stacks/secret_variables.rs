@@ -40,7 +40,7 @@ pub(super) fn find_secret_source(
 }
 
 /// The variable files in the order in which Terraform reads them.
-fn list_variable_files(folder: &Path, named: &[PathBuf]) -> Vec<PathBuf> {
+pub(super) fn list_variable_files(folder: &Path, named: &[PathBuf]) -> Vec<PathBuf> {
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
     let mut names = Vec::from_iter(entries.filter_map(|entry| entry.file_name().into_string().ok()));
     names.retain(|name| hcl::is_auto_loaded(name));
@@ -50,7 +50,7 @@ fn list_variable_files(folder: &Path, named: &[PathBuf]) -> Vec<PathBuf> {
 }
 
 /// Each variable as its last file sets it.
-fn read_final_values(root: &Path, files: &[PathBuf]) -> Result<Vec<HclVariable>> {
+pub(super) fn read_final_values(root: &Path, files: &[PathBuf]) -> Result<Vec<HclVariable>> {
     let mut variables = IndexMap::new();
     for path in files {
         let shown = path.strip_prefix(root).unwrap_or(path);

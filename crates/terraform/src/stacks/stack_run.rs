@@ -14,6 +14,7 @@ use super::{
 };
 use crate::driver::terraform_command::{self, TerraformObserver};
 use crate::graph::Graph;
+use crate::graph::{GraphWarning, missing_dependencies::list_missing_dependencies};
 use crate::store::{
     self, ProcessIdentity, StackOutcome, StackPhase, StackRunMode, StackRunRow, StackRunState, StackRunTrigger,
     StackState, StackStatusRow, Store,
@@ -371,11 +372,20 @@ impl StackRun<'_> {
         self.statuses().into_iter().filter(|status| !is_done(status.state())).map(|stand| stand.row.stack).collect()
     }
 
-    /// Problems that prevent an apply: locks of others, or two stacks with the same state. A plan continues anyway.
+    /// Problems that prevent an apply: locks of others, and those of [`StackRun::check_graph`]. A plan continues anyway.
     pub fn state_conflicts(&self) -> Problems {
-        let shared =
-            refuse_shared_states(&self.environment.root, self.graph, self.set.units.iter().map(|unit| &unit.stack));
-        self.lock_conflicts().into_iter().chain(shared.err()).collect()
+        self.lock_conflicts().into_iter().chain(self.check_graph().err()).collect()
+    }
+
+    /// Refuses a stack of the run that shares its state, or that depends on a stack which does not exist.
+    pub(super) fn check_graph(&self) -> Result<(), Problem> {
+        let (root, stacks) = (&self.environment.root, self.set.units.iter().map(|unit| &unit.stack));
+        refuse_shared_states(root, self.graph, stacks.clone())?;
+
+        let mut missing = stacks.flat_map(|stack| list_missing_dependencies(self.graph, stack));
+        let Some(GraphWarning { message, at, help, .. }) = missing.next() else { return Ok(()) };
+        let place = at.map(|at| at.to_place(root));
+        Err(Problem { place, help, ..Problem::new(message).kind(suil_base::core::problem::ProblemKind::Refused) })
     }
 
     fn lock_conflicts(&self) -> Problems {

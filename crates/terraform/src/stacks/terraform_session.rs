@@ -254,6 +254,10 @@ impl TerraformSession<'_> {
             copy.restore_paths(&mut shown);
         }
 
+        if purpose == TerraformPurpose::Plan {
+            let checked = self.check_unread_variables(&shown);
+            checked.map_err(|problems| merge_problems(self.stack, "has variables that are never read", problems))?;
+        }
         if purpose == TerraformPurpose::Plan && ended.code == 2 {
             self.check_ciphertexts(&shown).map_err(TerraformFailure::with_help)?;
         }

@@ -6,11 +6,11 @@ use super::expressions::{
     list_expressions,
 };
 use super::text_purpose::TextPurpose;
-use crate::catalogue::data_slips::is_misspelling;
 use crate::library::{FOR_ANSIBLE_KEY, RESOURCES_MODULE, VARS_KEY};
 use crate::rules::Rule;
 use std::collections::HashSet;
 use std::sync::Arc;
+use suil_base::core::nearest::is_misspelling;
 use suil_base::core::{OrderBy, Place, Problem};
 use suil_base::data::yaml::own_value_tags::{TextPiece, split_text};
 use suil_base::data::{YamlEntry, YamlKind, YamlValue, yaml_value::LookupSource};

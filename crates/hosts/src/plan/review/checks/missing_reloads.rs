@@ -5,7 +5,7 @@ use crate::plan::implied_triggers::UnsettledRestart;
 use crate::plan::node_memory::{NodeMemory, digest_attributes, name_subject};
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::resource::services::service::{self, UnitState};
-use crate::resource::services::unit::{find_unit_of_path, find_unit_path};
+use crate::resource::services::unit::{self, find_unit_of_path, find_unit_path};
 use crate::resource::services::unit_change::is_oneshot;
 use crate::resource::{Resource, ResourceId, ServiceStep};
 use crate::rules::Rule;
@@ -101,7 +101,7 @@ fn has_other_starter(input: &ReviewInput<'_>, unit: &str) -> bool {
         let names_unit = |(path, text): &(String, String)| {
             find_unit_of_path(path).is_some_and(|other| other != unit) && text.contains(unit)
         };
-        let is_other_unit = id.kind() == "unit" && is_activator(id.name());
+        let is_other_unit = id.kind() == unit::KIND.name && is_activator(id.name());
         is_other_unit
             || id.footprint().units.iter().any(|other| is_activator(other))
             || resource.texts().iter().any(names_unit)
