@@ -40,7 +40,7 @@ jobs:
     # `arm64` makes a release build. A test compares these limits with the times in `.ci/passed`.
     timeout-minutes: ${{ endsWith(matrix.command, ' arm64') && 300 || 90 }}
     container:
-      image: rust:1.95-bookworm
+      image: rust:1.100-bookworm
       # The nodes of the fleet are containers with control groups of their own. Tests need a first process that reaps orphans.
       options: --init --privileged --cgroupns=host
       # A node is an overlay, which cannot lie on the overlay of this container.

@@ -37,8 +37,8 @@ fn parse_first_document(text: &str) -> Result<Option<AnsibleValue>, (usize, Stri
     loop {
         let (event, span) = reader.next_event()?;
         match event {
-            Event::StreamStart | Event::DocumentStart(..) => {}
-            Event::StreamEnd | Event::DocumentEnd => return Ok(None),
+            Event::StreamStart { .. } | Event::DocumentStart { .. } => {}
+            Event::StreamEnd { .. } | Event::DocumentEnd { .. } => return Ok(None),
             event => return reader.value(event, &span).map(Some),
         }
     }
@@ -49,7 +49,7 @@ pub fn find_comments(text: &str) -> Vec<(usize, usize)> {
     let mut options = granit_parser::Options::default();
     options.max_buffered_comment_events = usize::MAX;
     let events = Parser::new_from_str_with_options(text, options).map_while(Result::ok);
-    let comments = events.filter(|(event, _)| matches!(event, Event::Comment(..)));
+    let comments = events.filter(|(event, _)| matches!(event, Event::Comment { .. }));
     comments.map(|(_, span)| (span.start.line(), span.start.col())).collect()
 }
 
@@ -67,7 +67,7 @@ impl<'a> AnsibleYamlReader<'a> {
         match self.parser.next_event() {
             Some(Ok(event)) => Ok(event),
             Some(Err(error)) => Err((error.marker().line(), error.info())),
-            None => Ok((Event::StreamEnd, Span::default())),
+            None => Ok((Event::stream_end(), Span::default())),
         }
     }
 
@@ -76,34 +76,34 @@ impl<'a> AnsibleYamlReader<'a> {
         let before = self.values;
         self.count(1, line)?;
         let is_unsafe = match &event {
-            Event::Scalar(.., tag) | Event::SequenceStart(.., tag) | Event::MappingStart(.., tag) => {
+            Event::Scalar { tag, .. } | Event::SequenceStart { tag, .. } | Event::MappingStart { tag, .. } => {
                 tag.as_ref().is_some_and(|tag| tag.original() == "!unsafe")
             }
             _ => false,
         };
         let mut difference = None;
         let (kind, id) = match event {
-            Event::Scalar(text, style, id, tag) => {
+            Event::Scalar { value: text, style, anchor_id: id, tag, .. } => {
                 let tag = tag.map(|tag| tag.original()).unwrap_or_default();
-                (read_scalar(&text, style == ScalarStyle::Plain, &tag, self.is_json), id)
+                (read_scalar(&text, matches!(style, ScalarStyle::Plain { .. }), &tag, self.is_json), id)
             }
-            Event::SequenceStart(_, id, _) => {
+            Event::SequenceStart { anchor_id: id, .. } => {
                 let mut items = Vec::new();
                 loop {
                     let (event, span) = self.next_event()?;
                     match event {
-                        Event::SequenceEnd | Event::StreamEnd => break,
+                        Event::SequenceEnd { .. } | Event::StreamEnd { .. } => break,
                         event => items.push(self.value(event, &span)?),
                     }
                 }
                 (AnsibleValueKind::List(items), id)
             }
-            Event::MappingStart(_, id, _) => {
+            Event::MappingStart { anchor_id: id, .. } => {
                 let mapping = self.read_mapping(line)?;
                 difference = mapping.difference;
                 (mapping.kind, id)
             }
-            Event::Alias(id) => {
+            Event::Alias { anchor_id: id, .. } => {
                 let Some((value, size)) = self.anchors.get(&id).cloned() else {
                     return Err((line, "an alias has no anchor".to_owned()));
                 };
@@ -140,11 +140,12 @@ impl<'a> AnsibleYamlReader<'a> {
         let (mut entries, mut merged, mut difference) = (Vec::new(), Vec::new(), None);
         loop {
             let (event, span) = self.next_event()?;
-            if matches!(event, Event::MappingEnd | Event::StreamEnd) {
+            if matches!(event, Event::MappingEnd { .. } | Event::StreamEnd { .. }) {
                 break;
             }
-            let written = if let Event::Scalar(text, ..) = &event { Some(text.to_string()) } else { None };
-            let is_merge = matches!(&event, Event::Scalar(text, ScalarStyle::Plain, ..) if text == "<<");
+            let written = if let Event::Scalar { value: text, .. } = &event { Some(text.to_string()) } else { None };
+            let is_merge =
+                matches!(&event, Event::Scalar { value: text, style: ScalarStyle::Plain { .. }, .. } if text == "<<");
             let key = self.value(event, &span)?;
             difference = difference.or(key.compare_as_key());
             let is_unsupported = matches!(key.kind, AnsibleValueKind::Unsupported(_));

@@ -149,7 +149,7 @@ pub(super) fn read_cache_file<T: DeserializeOwned>(path: &Path) -> Option<T> {
 
 /// Writes a file of the cache. A failure is ignored.
 pub(super) fn write_cache_file(path: &Path, what: &impl Serialize) {
-    let Ok(mut bytes) = postcard::to_allocvec(what) else { return };
+    let Ok(mut bytes) = postcard::to_vec(what) else { return };
     bytes.extend(compute_checksum(&bytes));
     let _ = file::write_unsynced(path, &bytes, 0o600);
 }

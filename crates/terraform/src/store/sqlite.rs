@@ -3,7 +3,7 @@
 use super::database_store::DatabaseStore;
 use super::sql::{SqlDatabase, SqlError, SqlRow, SqlTransaction, SqlValue, TransactionBody, WriteMode};
 use super::{StoreLookup, store_schema};
-use rusqlite::types::{ToSqlOutput, Value, ValueRef};
+use rusqlite::types::{Assign, ValueRef};
 use rusqlite::{Connection, ErrorCode, OpenFlags, ToSql, params_from_iter};
 use rustix::fs::Access;
 use std::fs::{File, OpenOptions};
@@ -338,12 +338,11 @@ impl SqlTransaction for SqliteTransaction<'_> {
 }
 
 impl ToSql for SqlValue {
-    fn to_sql(&self) -> rusqlite::Result<ToSqlOutput<'_>> {
-        Ok(match self {
-            SqlValue::Int(Some(value)) => ToSqlOutput::Owned(Value::Integer(*value)),
-            SqlValue::Text(Some(text)) => ToSqlOutput::Borrowed(ValueRef::Text(text.as_bytes())),
-            SqlValue::Int(None) | SqlValue::Text(None) => ToSqlOutput::Owned(Value::Null),
-        })
+    fn to_sql(&self, target: Assign) -> rusqlite::Result<()> {
+        match self {
+            SqlValue::Int(value) => value.to_sql(target),
+            SqlValue::Text(text) => text.to_sql(target),
+        }
     }
 }
 

@@ -84,9 +84,9 @@ impl<'a> YamlBuilder<'a> {
         loop {
             let (event, span) = self.next_event()?;
             match event {
-                Event::StreamStart | Event::DocumentEnd => {}
-                Event::StreamEnd => return root,
-                Event::DocumentStart(..) if seen => {
+                Event::StreamStart { .. } | Event::DocumentEnd { .. } => {}
+                Event::StreamEnd { .. } => return root,
+                Event::DocumentStart { .. } if seen => {
                     let at = self.place(&span);
                     self.problem(
                         Problem::new("a second document starts here")
@@ -96,9 +96,14 @@ impl<'a> YamlBuilder<'a> {
                     );
                     return None;
                 }
-                Event::DocumentStart(..) => seen = true,
-                Event::Scalar(text, style, 0, None) if style == granit_parser::ScalarStyle::Plain && is_null(&text) => {
-                }
+                Event::DocumentStart { .. } => seen = true,
+                Event::Scalar {
+                    value: text,
+                    style: granit_parser::ScalarStyle::Plain { .. },
+                    anchor_id: 0,
+                    tag: None,
+                    ..
+                } if is_null(&text) => {}
                 event => root = Some(self.value((event, span), 0, None)?.node),
             }
         }
@@ -112,11 +117,10 @@ impl<'a> YamlBuilder<'a> {
         match self.parser.next_event()? {
             Ok(pulled) => {
                 self.flow = match &pulled.0 {
-                    Event::SequenceStart(StructureStyle::Flow, ..) | Event::MappingStart(StructureStyle::Flow, ..) => {
-                        self.flow + 1
-                    }
-                    Event::SequenceStart(..) | Event::MappingStart(..) if self.flow > 0 => self.flow + 1,
-                    Event::SequenceEnd | Event::MappingEnd => self.flow.saturating_sub(1),
+                    Event::SequenceStart { style: StructureStyle::Flow, .. }
+                    | Event::MappingStart { style: StructureStyle::Flow, .. } => self.flow + 1,
+                    Event::SequenceStart { .. } | Event::MappingStart { .. } if self.flow > 0 => self.flow + 1,
+                    Event::SequenceEnd { .. } | Event::MappingEnd { .. } => self.flow.saturating_sub(1),
                     _ => self.flow,
                 };
                 self.ends = (pulled.1.end.byte_offset().unwrap_or_default(), self.ends.0);
@@ -139,29 +143,29 @@ impl<'a> YamlBuilder<'a> {
         let (event, span) = pulled;
         let place = self.place(&span);
         let (anchored, id) = match event {
-            Event::Scalar(text, style, id, tag) => {
+            Event::Scalar { value: text, style, anchor_id: id, tag, .. } => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
                 self.record_secret(&text, style, mark.as_ref(), &span);
                 let scalar = self.scalar(&text, style, mark, place, key);
                 (to_leaf(self.hide_clear_password(scalar)), id)
             }
-            Event::SequenceStart(_, id, tag) => {
+            Event::SequenceStart { anchor_id: id, tag, .. } => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
                 self.check_depth(depth, place)?;
                 let built = self.sequence(place, depth + 1)?;
                 (self.tag_collection(built, mark), id)
             }
-            Event::MappingStart(_, id, tag) => {
+            Event::MappingStart { anchor_id: id, tag, .. } => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
                 self.check_depth(depth, place)?;
                 let built = self.mapping(place, depth + 1)?;
                 (self.tag_collection(built, mark), id)
             }
-            Event::Alias(id) => {
+            Event::Alias { anchor_id: id, .. } => {
                 let anchored = self.alias(id, &span, depth)?;
                 (AnchoredValue { node: self.hide_clear_password(anchored.node), ..anchored }, 0)
             }
-            Event::UnresolvedAlias(name) => {
+            Event::UnresolvedAlias { name, .. } => {
                 let name = place.hide_if_secret(&name);
                 self.problem(
                     Problem::new(format!("unknown alias `{name}`"))
@@ -182,7 +186,7 @@ impl<'a> YamlBuilder<'a> {
         let (mut size, mut deepest) = (1, 0);
         loop {
             let (event, span) = self.next_event()?;
-            if event == Event::SequenceEnd {
+            if matches!(event, Event::SequenceEnd { .. }) {
                 return Some(AnchoredValue { node: TaggedValue::list(items, place), size, depth: deepest + 1 });
             }
             self.path.push(KeyPathStep::Item(items.len()));

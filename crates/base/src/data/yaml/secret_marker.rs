@@ -76,7 +76,7 @@ fn find_inside_scalars(masked: &str, hits: &[Range<usize>]) -> Vec<bool> {
         let Ok((event, span)) = event else {
             break;
         };
-        let (Event::Scalar(..), Some(range)) = (&event, span.byte_range()) else {
+        let (Event::Scalar { .. }, Some(range)) = (&event, span.byte_range()) else {
             continue;
         };
         let from = hits.partition_point(|hit| hit.start < range.start);

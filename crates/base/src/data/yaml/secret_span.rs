@@ -67,7 +67,7 @@ impl YamlBuilder<'_> {
             }
             (Some(ParsedTag::Open(place)), style) => {
                 let Some(tag) = tag else { return };
-                if style == ScalarStyle::Plain {
+                if matches!(style, ScalarStyle::Plain { .. }) {
                     self.report_unquoted_secret(*place);
                     return;
                 }
@@ -78,7 +78,7 @@ impl YamlBuilder<'_> {
                     tag.start..scalar.end,
                 )
             }
-            (_, ScalarStyle::Plain) => return,
+            (_, ScalarStyle::Plain { .. }) => return,
             (mark, style) => {
                 let open = text.strip_prefix(OPEN).and_then(|rest| rest.strip_prefix(' '));
                 let secret = match (secret_marker::is_marker(text), open) {
@@ -134,7 +134,7 @@ impl YamlBuilder<'_> {
 
 fn to_secret_style(style: ScalarStyle) -> SecretStyle {
     match style {
-        ScalarStyle::Literal | ScalarStyle::Folded => SecretStyle::Block,
+        ScalarStyle::Literal { .. } | ScalarStyle::Folded { .. } => SecretStyle::Block,
         _ => SecretStyle::Quoted,
     }
 }

@@ -70,7 +70,7 @@ pub fn list_matches<'t>(
     regex: &Regex,
     text: &'t str,
     limit: usize,
-) -> Result<Vec<Captures<'t>>, Error> {
+) -> Result<Vec<Captures<'t, str>>, Error> {
     let (mut matches, mut at) = (Vec::new(), 0);
     while at <= text.len() && matches.len() < limit {
         let found = regex.captures_from_pos(text, at).map_err(|_| call.refuse("needs too many steps"))?;
@@ -86,7 +86,7 @@ pub fn list_matches<'t>(
 fn read_group<'t>(
     call: &FilterCall,
     regex: &Regex,
-    found: &Captures<'t>,
+    found: &Captures<'t, str>,
     group: &str,
 ) -> Result<Option<&'t str>, Error> {
     let number = group.parse().ok().or_else(|| regex.capture_names().position(|name| name == Some(group)));
@@ -104,7 +104,12 @@ fn split_reference(text: &str) -> Option<(&str, &str)> {
     }
 }
 
-fn write_replacement(out: &mut String, call: &FilterCall, regex: &Regex, found: &Captures) -> Result<(), Error> {
+fn write_replacement(
+    out: &mut String,
+    call: &FilterCall,
+    regex: &Regex,
+    found: &Captures<'_, str>,
+) -> Result<(), Error> {
     let mut rest = call.text("replacement", "")?;
     while let Some((before, after)) = rest.split_once('\\') {
         out.push_str(before);
@@ -163,7 +168,7 @@ fn search_text(_: &mut State, call: &FilterCall) -> FilterResult {
 
 fn find_all(_: &mut State, call: &FilterCall) -> FilterResult {
     let (regex, text) = (compile_pattern(call, "regex", ["", ""])?, call.input_text()?);
-    let convert = |found: &Captures| {
+    let convert = |found: &Captures<'_, str>| {
         let group = |number: usize| Value::from(found.get(number).map_or("", |group| group.as_str()));
         if found.len() > 2 { to_tuple((1..found.len()).map(group).collect()) } else { group(found.len() - 1) }
     };

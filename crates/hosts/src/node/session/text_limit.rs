@@ -136,7 +136,7 @@ impl ResponseMemoryShare {
         let memory = &held.memory;
         let more = wanted - before;
         let fits = |used: usize| used.checked_add(more).filter(|used| *used <= memory.limit);
-        let taken = memory.used.fetch_update(Ordering::Relaxed, Ordering::Relaxed, fits).is_ok();
+        let taken = memory.used.try_update(Ordering::Relaxed, Ordering::Relaxed, fits).is_ok();
         if taken {
             held.size.store(wanted, Ordering::Relaxed);
         }

@@ -64,12 +64,12 @@ impl LoginLimiter {
     /// Records the result of a quiet turn.
     pub(crate) fn end_quiet(&self, is_late: bool) {
         let count = |before| Some(if is_late { before + 1 } else { 0 });
-        let _ = self.late_again.fetch_update(Ordering::Relaxed, Ordering::Relaxed, count);
+        let _ = self.late_again.try_update(Ordering::Relaxed, Ordering::Relaxed, count);
     }
 
     /// Records a refusal: reduces the limit by a quarter, and drops the permit of the refused login.
     pub(crate) fn slow_down(&self, permit: Option<OwnedSemaphorePermit>) {
-        let slower = self.width.fetch_update(Ordering::Relaxed, Ordering::Relaxed, |width| {
+        let slower = self.width.try_update(Ordering::Relaxed, Ordering::Relaxed, |width| {
             (width > FLOOR).then(|| (width - width.div_ceil(4)).max(FLOOR))
         });
         if let (Ok(before), Some(permit)) = (slower, permit) {

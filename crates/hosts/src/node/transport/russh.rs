@@ -170,13 +170,12 @@ async fn dial_server(
     stderr: StderrTail,
 ) -> Result<Handle<RusshClient>, NodeFailure> {
     let preferred = check.choose_algorithms().map_err(|why| explain_client_limit(target, why))?;
-    let config = client::Config {
-        keepalive_interval: Some(ALIVE),
-        keepalive_max: 3,
-        nodelay: true,
-        preferred,
-        ..client::Config::default()
-    };
+    let mut config = client::Config::default();
+    config.keepalive_interval = Some(ALIVE);
+    config.keepalive_max = 3;
+    config.nodelay = true;
+    config.preferred = preferred;
+
     let accept_unknown_hosts = target.accept_unknown_hosts;
     let handler = RusshClient { check: check.clone(), accept_unknown_hosts, stderr };
     let stream = connect_socket(settings, target.connect_timeout).await;

@@ -60,7 +60,7 @@ impl ServerCertificate {
         message: &[u8],
         signature: &[u8],
     ) -> Result<(), Error> {
-        let key = &self.0.tbs_certificate.subject_public_key_info;
+        let key = self.0.tbs_certificate().subject_public_key_info();
         let kind = encode_algorithm(&key.algorithm)?;
         let bits = key.subject_public_key.as_bytes().ok_or_else(bad_encoding)?;
         let mut fitting = algorithms.iter().filter(|one| one.public_key_alg_id().as_ref() == kind);
@@ -75,7 +75,7 @@ impl ServerCertificate {
     /// # Errors
     /// The certificate is not valid yet, or has expired.
     pub fn check_time(&self, now: UnixTime) -> Result<(), Error> {
-        let validity = &self.0.tbs_certificate.validity;
+        let validity = self.0.tbs_certificate().validity();
         let now = now.as_secs();
         if now < validity.not_before.to_unix_duration().as_secs() {
             return Err(CertificateError::NotValidYet.into());
@@ -88,12 +88,12 @@ impl ServerCertificate {
 
     /// True for a certificate of version 1, which does not contain its permitted uses.
     pub fn is_version_1(&self) -> bool {
-        self.0.tbs_certificate.version == Version::V1
+        self.0.tbs_certificate().version() == Version::V1
     }
 
     /// True if it may sign other certificates: an authority, or a certificate of version 1 that the user trusts.
     fn is_authority(&self) -> bool {
-        let constraints = self.0.tbs_certificate.get::<BasicConstraints>();
+        let constraints = self.0.tbs_certificate().get_extension::<BasicConstraints>();
         self.is_version_1() || matches!(constraints, Ok(Some((_, constraints))) if constraints.ca)
     }
 
@@ -106,21 +106,21 @@ impl ServerCertificate {
         authority: &ServerCertificate,
         algorithms: &WebPkiSupportedAlgorithms,
     ) -> Result<(), Error> {
-        if self.0.tbs_certificate.issuer != authority.0.tbs_certificate.subject || !authority.is_authority() {
+        if self.0.tbs_certificate().issuer() != authority.0.tbs_certificate().subject() || !authority.is_authority() {
             return Err(CertificateError::UnknownIssuer.into());
         }
-        let kind = encode_algorithm(&self.0.signature_algorithm)?;
+        let kind = encode_algorithm(self.0.signature_algorithm())?;
         let fitting: Vec<&dyn SignatureVerificationAlgorithm> =
             algorithms.all.iter().copied().filter(|one| one.signature_alg_id().as_ref() == kind).collect();
-        let signed = self.0.tbs_certificate.to_der().map_err(|_| bad_encoding())?;
-        let signature = self.0.signature.as_bytes().ok_or_else(bad_encoding)?;
+        let signed = self.0.tbs_certificate().to_der().map_err(|_| bad_encoding())?;
+        let signature = self.0.signature().as_bytes().ok_or_else(bad_encoding)?;
         authority.verify_signature(&fitting, &signed, signature)
     }
 
     /// True if the common name is that of the host. For a DNS name, it counts only if the certificate has no other DNS
     /// names; for an IP address, only if it has no other names at all.
     pub fn has_common_name(&self, host: &ServerName<'_>) -> bool {
-        let names = match self.0.tbs_certificate.get::<SubjectAltName>() {
+        let names = match self.0.tbs_certificate().get_extension::<SubjectAltName>() {
             Ok(names) => names.map(|(_, names)| names.0).unwrap_or_default(),
             Err(_) => return false,
         };
@@ -135,7 +135,7 @@ impl ServerCertificate {
     }
 
     fn common_names(&self) -> impl Iterator<Item = String> + '_ {
-        let parts = self.0.tbs_certificate.subject.0.iter().flat_map(|part| part.0.iter());
+        let parts = self.0.tbs_certificate().subject().iter();
         let common = parts.filter(|part| part.oid == x509_cert::der::oid::db::rfc4519::CN);
         common.filter_map(|part| std::str::from_utf8(part.value.value()).ok().map(str::to_owned))
     }

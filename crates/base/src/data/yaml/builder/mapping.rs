@@ -32,7 +32,7 @@ impl<'a> YamlBuilder<'a> {
         let (mut size, mut deepest) = (1, 0);
         loop {
             let (event, span) = self.next_event()?;
-            if event == Event::MappingEnd {
+            if matches!(event, Event::MappingEnd { .. }) {
                 break;
             }
             let key = self.read_key((event, span), depth)?;
@@ -110,12 +110,12 @@ impl<'a> YamlBuilder<'a> {
         let place = self.place(&span);
         let bad = MappingKey { text: Arc::from("?"), place, merge: false, bad: true };
         match event {
-            Event::Scalar(text, style, id, tag) => {
+            Event::Scalar { value: text, style, anchor_id: id, tag, .. } => {
                 let mark = self.parse_tag(tag.as_deref(), &span);
                 if let Some(mark) = &mark {
                     self.report_tagged_key(mark, &text);
                 }
-                let plain = style == ScalarStyle::Plain;
+                let plain = matches!(style, ScalarStyle::Plain { .. });
                 let refused = mark.is_some() || !self.check_key(&text, plain, place);
                 let text: Arc<str> = Arc::from(&*text);
                 let node = super::super::super::yaml_value::YamlScalar {
@@ -127,7 +127,7 @@ impl<'a> YamlBuilder<'a> {
                 self.anchors.define(id, AnchoredValue { node: node.into(), size: 1, depth: 0 });
                 Some(MappingKey { merge: plain && &*text == "<<", text, place, bad: refused })
             }
-            Event::Alias(id) => {
+            Event::Alias { anchor_id: id, .. } => {
                 let name = self.anchors.get(id).and_then(|a| a.node.plain()?.scalar().cloned());
                 match name {
                     Some(scalar) if self.check_key(&scalar.text, scalar.plain, place) => {
@@ -140,8 +140,8 @@ impl<'a> YamlBuilder<'a> {
                     }
                 }
             }
-            Event::SequenceStart(..) | Event::MappingStart(..) => {
-                let found = if matches!(event, Event::SequenceStart(..)) { "a list" } else { "a mapping" };
+            Event::SequenceStart { .. } | Event::MappingStart { .. } => {
+                let found = if matches!(event, Event::SequenceStart { .. }) { "a list" } else { "a mapping" };
                 self.report_bad_key(place, found);
                 self.value((event, span), depth, None)?;
                 Some(bad)

@@ -22,7 +22,7 @@ impl YamlBuilder<'_> {
         key: Option<Place>,
     ) -> TaggedValue {
         // For a missing value the parser returns `~`, or an empty text if there is a tag.
-        let plain = style == ScalarStyle::Plain;
+        let plain = matches!(style, ScalarStyle::Plain { .. });
         let written = if plain && place.width == 0 && (text == "~" || text.is_empty()) { "" } else { text };
         if let Some(problem) = check_plain_text(text, place).filter(|_| plain) {
             self.problem(problem);
