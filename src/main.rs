@@ -4,6 +4,9 @@
 #[global_allocator]
 static MEMORY: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
+#[cfg(debug_assertions)]
+use mimalloc as _;
+
 fn main() -> std::process::ExitCode {
     suil::cli::main()
 }

@@ -168,7 +168,7 @@ impl StackResult {
             state => state,
         };
         let result = JobResult { replanned: status.is_planned_again, ..JobResult::from_status(status) };
-        let result = Some(result).filter(|_| !matches!(state, StackState::Skipped | StackState::Blocked));
+        let result = (!matches!(state, StackState::Skipped | StackState::Blocked)).then_some(result);
         StackResult { key: status.row.stack.clone(), state, blocked_by: status.row.blocked_by.clone(), result }
     }
 }

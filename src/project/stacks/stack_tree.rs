@@ -187,7 +187,7 @@ pub fn resolve_stack_key(root: &Path, graph: &Graph, word: &str) -> String {
     let seen = || {
         let here = layer_options::find_current_folder().ok()?.join(path).canonicalize().ok()?;
         let below = here.strip_prefix(root.canonicalize().ok()?).ok()?.to_str()?.to_owned();
-        Some(graph::stack_key::format_key(&below, instance)).filter(|_| !below.is_empty())
+        (!below.is_empty()).then_some(graph::stack_key::format_key(&below, instance))
     };
     let known = |name: &str| graph::find_stack(graph, name).is_ok();
     if word.is_empty() {

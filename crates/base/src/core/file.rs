@@ -95,7 +95,7 @@ pub fn append_lines(path: &Path, lines: &[&str], mode: u32) -> Result<(), Proble
     if bytes.last().is_some_and(|last| *last != b'\n') {
         bytes.push(b'\n');
     }
-    bytes.extend(lines.iter().flat_map(|line| line.bytes().chain([b'\n'])));
+    bytes.extend(lines.iter().flat_map(|line| line.bytes().chain(*b"\n")));
     write(&path, &bytes, mode)
 }
 

@@ -53,10 +53,11 @@ fn decode_utf16(bytes: &[u8]) -> Option<String> {
         [first, 0, third, ..] if *first != 0 && *third != 0 => false,
         _ => return None,
     };
-    let units = bytes.chunks_exact(2).map(|pair| {
-        let pair = [pair.first().copied().unwrap_or_default(), pair.last().copied().unwrap_or_default()];
-        if is_big_endian { u16::from_be_bytes(pair) } else { u16::from_le_bytes(pair) }
-    });
+    let units = bytes
+        .as_chunks()
+        .0
+        .iter()
+        .map(|&pair| if is_big_endian { u16::from_be_bytes(pair) } else { u16::from_le_bytes(pair) });
     let text: String = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect();
     Some(text.trim_start_matches('\u{feff}').to_owned())
 }

@@ -90,6 +90,7 @@ pub fn find_session_id(headers: &HeaderMap) -> Option<String> {
 
 /// Answers a request with credentials of a GitHub server, and tells the route who calls. Returns the request if it has
 /// none.
+#[allow(clippy::result_large_err, reason = "the caller goes on with the request")]
 pub async fn authenticate_caller(
     github: &Arc<GithubServer>,
     bearer: Option<&str>,

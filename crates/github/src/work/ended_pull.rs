@@ -47,7 +47,7 @@ impl PullWork<'_> {
     /// As [`PullWork::look`].
     pub fn find_merged_change(&self, pull: &PullRequest) -> Result<(BareClone, ResolvedChange), WorkError> {
         let (database, id) = (&self.server.database, (self.repo.id, self.number));
-        let own = Some(self.number).filter(|_| !pull.is_from_fork());
+        let own = (!pull.is_from_fork()).then_some(self.number);
         let clone = self.server.fetch_clone(self.repo, None, own)?;
         let resolver = ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo };
         // Another base branch may have been deleted since.

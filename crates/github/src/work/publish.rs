@@ -222,7 +222,7 @@ impl Publication<'_> {
         });
         let planned =
             format!("pull requests into other branches than {} are only planned", code_span(&self.repo.branch));
-        let planned = Some(planned).filter(|_| self.change.is_only_planned && !self.change.stacks.is_empty());
+        let planned = (self.change.is_only_planned && !self.change.stacks.is_empty()).then_some(planned);
         Ok(kept.chain(removed).chain(planned).collect())
     }
 

@@ -115,7 +115,7 @@ fn match_layer_path(pattern: &LayerPattern, path: &str) -> Option<Option<String>
     let modules = path.split('/').zip(pattern.text.split('/')).filter_map(|(part, wanted)| {
         let (before, after) = wanted.split_once("{module}")?;
         let is_only = !after.contains('{') && !before.contains('{');
-        Some(part.strip_prefix(before)?.strip_suffix(after)?.to_owned()).filter(|_| is_only)
+        is_only.then_some(part.strip_prefix(before)?.strip_suffix(after)?.to_owned())
     });
     Some(modules.last())
 }

@@ -41,7 +41,7 @@ pub fn adopt_mounts(answer: &NodeAnswer, setup: &mut AdoptedSetup) {
                 ("options", PlainValue::from(Some(options).filter(|options| *options != "defaults"))),
                 ("dump", number(dump)),
                 ("pass", number(pass)),
-                ("mounted", PlainValue::from(Some(false).filter(|_| !mounted.contains(folder)))),
+                ("mounted", PlainValue::from((!mounted.contains(folder)).then_some(false))),
             ]));
         }
     }

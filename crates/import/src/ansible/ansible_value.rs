@@ -178,7 +178,7 @@ impl AnsibleValue {
     /// `None` if it has an expression or a secret.
     pub fn to_plain(&self) -> Option<PlainValue> {
         match &self.kind {
-            AnsibleValueKind::Scalar(plain) => Some(plain.clone()).filter(|_| !self.text().is_some_and(is_template)),
+            AnsibleValueKind::Scalar(plain) => (!self.text().is_some_and(is_template)).then_some(plain.clone()),
             AnsibleValueKind::Literal(text) => Some(text.into()),
             AnsibleValueKind::List(items) => items.iter().map(AnsibleValue::to_plain).collect(),
             AnsibleValueKind::Map(entries) => {

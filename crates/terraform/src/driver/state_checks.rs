@@ -51,7 +51,7 @@ impl TerraformTool {
 impl WorkingFolder {
     /// The variables that a command in a shell needs for this data folder and workspace, each followed by a space.
     pub fn format_variables(&self) -> String {
-        let data = Some(self.data.to_string_lossy()).filter(|_| self.data != Path::new(DATA_FOLDER));
+        let data = (self.data != Path::new(DATA_FOLDER)).then_some(self.data.to_string_lossy());
         let variables = [("TF_DATA_DIR", data.as_deref()), ("TF_WORKSPACE", self.named_workspace())];
         variables.iter().filter_map(|(name, value)| Some(format!("{name}={} ", shell::quote((*value)?)))).collect()
     }

@@ -49,7 +49,7 @@ fn decode_bytes(mut rest: &str) -> Option<String> {
         let (escape, after) = escaped.split_at_checked(if escaped.starts_with('x') { 3 } else { 1 })?;
         match escape.strip_prefix('x') {
             Some(digits) => bytes.push(u8::from_str_radix(digits, 16).ok()?),
-            None => bytes.extend([b'\\'].into_iter().chain(escape.bytes())),
+            None => bytes.extend(std::iter::once(b'\\').chain(escape.bytes())),
         }
         rest = after;
     }

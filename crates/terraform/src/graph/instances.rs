@@ -341,7 +341,7 @@ fn apply_backend_config(
         };
         let Some((_, settings)) = &mut resolved.backend else { continue };
         // A map is written as in code: `endpoints={s3="https://…"}`.
-        let map = Some(Arc::from(format!("{name} = {value}"))).filter(|_| value.starts_with('{'));
+        let map = value.starts_with('{').then_some(Arc::from(format!("{name} = {value}")));
         match map.and_then(|text| hcl::read_backend_settings("backend_config".as_ref(), text).ok()) {
             Some(map) => settings.extend(map),
             None => {

@@ -146,7 +146,7 @@ impl ScanCache {
             hash.update(path.as_bytes());
             hash.update([0]);
             hash.update(digest.as_bytes());
-            hash.update([b'\n']);
+            hash.update(b"\n");
         }
         suil_base::core::digest::to_hex(&hash.finalize())
     }

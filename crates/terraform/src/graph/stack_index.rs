@@ -142,9 +142,9 @@ impl<'a> WorkspaceIndex<'a> {
             let Some((before, rest)) = address.split_at_checked(*length) else { continue };
             // The name ends at the next slash or at the end of the text, or it is the one in the block.
             let slash = rest.find('/').unwrap_or(rest.len());
-            let named = Some(query.workspace.len()).filter(|_| {
-                query.workspace != "default" && rest.starts_with(&query.workspace) && query.workspace.len() != slash
-            });
+            let named =
+                (query.workspace != "default" && rest.starts_with(&query.workspace) && query.workspace.len() != slash)
+                    .then_some(query.workspace.len());
             for end in [Some(slash), named].into_iter().flatten().filter(|end| *end > 0) {
                 let behind = rest.get(end..).unwrap_or_default();
                 let place = WorkspacePlace { kind, before: before.to_owned(), behind: behind.to_owned() };

@@ -35,7 +35,7 @@ impl StateReadResults {
         let best = self.ranks.entry((stack.key.clone(), to.to_owned())).or_insert(rank);
         *best = rank.min(*best);
         if read.block.provider.is_none() {
-            let module = Some(read.folder.clone()).filter(|_| read.is_in_module);
+            let module = read.is_in_module.then_some(read.folder.clone());
             let (from, to, name) = (stack.key.clone(), to.to_owned(), read.block.name.clone());
             self.blocks.insert(StateBlock { from, to, module, name });
         }

@@ -153,12 +153,12 @@ fn json_to_template(json: &JsonNode) -> Option<HclLiteral> {
         let plain = |name: &&str| !name.is_empty() && name.chars().all(|c| c.is_alphanumeric() || c == '_' || c == '-');
         let base = names.next().unwrap_or_default();
         let names: Vec<&str> = names.collect();
-        parts.push(Some(HclLiteral::Text(before.to_owned())).filter(|_| !before.is_empty()));
+        parts.push((!before.is_empty()).then_some(HclLiteral::Text(before.to_owned())));
         let is_reference = plain(&base) && names.iter().all(plain);
         parts.push(Some(if is_reference { to_reference(base, &names) } else { parse_interpolation(inside) }));
         rest = after;
     }
-    parts.push(Some(HclLiteral::Text(rest.to_owned())).filter(|_| !rest.is_empty() || parts.is_empty()));
+    parts.push((!rest.is_empty() || parts.is_empty()).then_some(HclLiteral::Text(rest.to_owned())));
     let mut parts: Vec<HclLiteral> = parts.into_iter().flatten().collect();
     match parts.len() {
         1 => parts.pop(),

@@ -110,9 +110,9 @@ impl StackRun<'_> {
             summary: metadata.planned_summary(),
             unknown: &metadata.unknown,
             digest: Some(metadata.plan.as_str()).filter(|digest| !digest.is_empty()),
-            file: Some(file.as_str()).filter(|_| !metadata.is_provisional()),
+            file: (!metadata.is_provisional()).then_some(file.as_str()),
             // The store is not encrypted.
-            text: Some(if planned.is_encrypted { "" } else { text }).filter(|_| metadata.planned),
+            text: metadata.planned.then_some(if planned.is_encrypted { "" } else { text }),
             ..PhaseResult::since(started)
         };
         self.record_phase(at, StackPhase::Plan, state.unwrap_or(usual), result);

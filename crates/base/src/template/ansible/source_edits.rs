@@ -91,7 +91,7 @@ fn mark_unordered(tokens: &[JinjaToken], at: usize) -> Option<TemplateEdit> {
     let is_condition = tokens.iter().find(|token| !is_space_control(token))?.is_word(&["if", "elif"]);
     let is_ordered = tokens.get(close..)?.iter().any(|token| token.is_word(&ORDERING_FILTERS));
     let words = format!("|{UNORDERED}({},\"{}\")", name.at, name.text);
-    Some(TemplateEdit::insert(tokens.get(close)?.end(), words)).filter(|_| !is_condition && !is_ordered)
+    (!is_condition && !is_ordered).then_some(TemplateEdit::insert(tokens.get(close)?.end(), words))
 }
 
 /// The escapes of a string that Python reads differently.

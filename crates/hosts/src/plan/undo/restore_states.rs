@@ -57,8 +57,15 @@ impl<'a> UndoPlanner<'a> {
             let (after, now) =
                 (report.after.as_ref().and_then(|after| after.find_state(&name)), report.now.find_state(&name));
             let is_needed = seen.insert(name) && !self.kept_steps.contains(&record.step);
-            Some(StateHistory { record, kind, key, file, before: report.before.find_state(file)?, after, now })
-                .filter(|_| is_needed)
+            is_needed.then_some(StateHistory {
+                record,
+                kind,
+                key,
+                file,
+                before: report.before.find_state(file)?,
+                after,
+                now,
+            })
         };
         report.records.iter().filter_map(read).collect()
     }

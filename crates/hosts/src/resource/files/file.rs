@@ -247,7 +247,7 @@ impl Resource for FileResource {
 
     fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
         // suil wrote the whole file, so it was changed afterwards.
-        let path = Some(&self.path).filter(|_| is_done && !rest.action.uploads.is_empty())?;
+        let path = (is_done && !rest.action.uploads.is_empty()).then_some(&self.path)?;
         let help = Advice::for_node(node)
             .repeat_after(format!("find the module command or the program on `{node}` that writes {path}, then "));
         Some(DriftAdvice { note: Some(format!("{path} was changed after this run wrote it")), help })

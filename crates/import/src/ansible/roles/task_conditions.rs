@@ -222,7 +222,7 @@ impl TaskWriter<'_> {
             let pattern = strip_role_path(written.text().unwrap_or_default()).trim_start_matches("../");
             let inside = pattern
                 .strip_prefix(&format!("{folder}/"))
-                .or(Some(pattern).filter(|_| folder == "files"))
+                .or((folder == "files").then_some(pattern))
                 .unwrap_or_default();
             let is_match = |name: &String| {
                 NameGlob::new(inside).matches(name) && name.matches('/').count() == inside.matches('/').count()
