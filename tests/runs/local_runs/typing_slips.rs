@@ -53,6 +53,9 @@ fn a_misspelt_group_or_file_name_is_refused() {
 fn a_node_with_a_misspelt_role_does_not_drop_out_of_a_lookup() {
     let sandbox = NodeSandbox::new(&[]);
     sandbox.resources(&["file @/a: {content: !LOOKUP {role: demo, field: vars.ip, one: yes}}\nvars: {ip: a}"]);
+    sandbox.write("data/nodes/other.yaml", "rol: demo\n");
+    assert_says(&sandbox.suil(&["plan", "--node", NODE]).expect(1), &["data/nodes/other.yaml:1"]);
+
     sandbox.write("data/nodes/other.yaml", "role: dem\n");
     assert_says(
         &sandbox.suil(&["plan", "--node", NODE]).expect(1),
@@ -70,6 +73,7 @@ fn a_doubtful_group_holds_back_the_prune_and_a_clear_move_does_not() {
     }
 
     sandbox.data("site: paris\n");
+    sandbox.write("data/sites/paris.yaml", "");
     sandbox.apply(&["--confirm"]).expect(0);
     assert_eq!(sandbox.read_node_file("a"), "none");
 }
@@ -89,4 +93,66 @@ fn values_that_double_are_refused() {
     let values: String = (1..30).map(|at| format!("  v{at}: [!VALUE vars.v{0}, !VALUE vars.v{0}]\n", at - 1)).collect();
     sandbox.data(&format!("vars:\n  v0: [x, x]\n{values}"));
     assert_says(&sandbox.suil(&["validate"]).expect(1), &["more than 100,000 values", &format!("{NODE}.yaml:")]);
+}
+
+/// The node has one file, which the layer for its role in its stage declares.
+fn apply_stage() -> NodeSandbox {
+    let sandbox = NodeSandbox::new(&["resources"]);
+    let common = sandbox.read("data/common.yaml").replace("hierarchy: [", "hierarchy: ['stages/{stage}/{role}.yaml', ");
+    sandbox.write("data/common.yaml", &format!("{common}prune: yes\n"));
+    sandbox.write(STAGE_LAYER, &format!("resources:\n  file {}/a: {{content: a}}\n", sandbox.node().display()));
+    sandbox.data("stage: prod\n");
+    sandbox.apply(&["--confirm"]).expect(0);
+    sandbox
+}
+
+const STAGE_LAYER: &str = "data/stages/prod/demo.yaml";
+
+fn move_layer(sandbox: &NodeSandbox, path: &str) {
+    sandbox.write(path, &sandbox.read(STAGE_LAYER));
+    fs::remove_file(sandbox.path().join(STAGE_LAYER)).expect("removed");
+}
+
+#[test]
+fn a_layer_that_no_node_reads_any_more_holds_back_the_prune_until_it_is_deleted() {
+    let slips: [(&str, fn(&NodeSandbox)); 5] = [
+        ("data/stages/prod/frontend.yaml", |_| {}),
+        ("data/stages/live/demo.yaml", |_| {}),
+        ("data/old/anything.yaml", |_| {}),
+        (STAGE_LAYER, |sandbox| sandbox.data("stage: production\n")),
+        (STAGE_LAYER, |sandbox| {
+            let common = sandbox.read("data/common.yaml");
+            sandbox.write("data/common.yaml", &common.replace("{stage}/{role}", "{stage}-{role}"));
+        }),
+    ];
+    for (path, make_slip) in slips {
+        let sandbox = apply_stage();
+        if path != STAGE_LAYER {
+            move_layer(&sandbox, path);
+        }
+        make_slip(&sandbox);
+
+        // The first of these runs must not make the node forget the layer.
+        for _ in 0..2 {
+            assert_says(&sandbox.apply(&["--confirm"]).expect(0), &[path, "prunes nothing"]);
+            assert_eq!(sandbox.read_node_file("a"), "a", "{path}");
+        }
+
+        fs::remove_file(sandbox.path().join(path)).expect("removed");
+        assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
+        assert_eq!(sandbox.read_node_file("a"), "none", "{path}");
+    }
+}
+
+#[test]
+fn a_renamed_group_and_a_move_out_of_a_group_in_use_need_no_settling() {
+    let sandbox = apply_stage();
+    move_layer(&sandbox, "data/stages/live/demo.yaml");
+    sandbox.data("stage: live\n");
+    assert_says(&sandbox.apply(&["--confirm"]).expect(0), &["!warning"]);
+
+    sandbox.write("data/nodes/other.yaml", "role: demo\nstage: live\n");
+    sandbox.data("stage: testing\n");
+    assert_says(&sandbox.suil(&["apply", "--node", NODE, "--confirm"]).expect(0), &["!warning"]);
+    assert_eq!(sandbox.read_node_file("a"), "none");
 }

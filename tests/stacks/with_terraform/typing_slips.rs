@@ -37,6 +37,9 @@ fn a_misspelt_variable_is_refused_and_a_shared_or_unrelated_one_is_not() {
     tree.write("stacks/app/terraform.tfvars", "one = 1\n");
     tree.write("shared.tfvars", "protects = true\n");
     tree.write("stacks/app/.stackorder.yaml", "var_files: [../../shared.tfvars]\n");
+    assert_says(&tree.infra("apply --all --fresh --confirm"), &["shared.tfvars:1:", "did you mean `protect`?"]);
+
+    tree.stack("db", "variable \"protects\" { default = false }\n");
     tree.infra("apply --all --fresh --confirm").expect(0);
 }
 

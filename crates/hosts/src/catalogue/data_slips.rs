@@ -68,7 +68,7 @@ pub(super) fn find_node_slips(workspace: &Workspace, entries: &[NodeEntry]) -> V
 }
 
 /// The paths at which the node looks for layers, with `*` for a system that is not known yet.
-fn list_layer_paths(workspace: &Workspace, entry: &NodeEntry) -> Vec<String> {
+pub(super) fn list_layer_paths(workspace: &Workspace, entry: &NodeEntry) -> Vec<String> {
     let release = entry.release();
     let known = PatternValues {
         node: Some(&entry.name),

@@ -173,15 +173,18 @@ pub fn check_group_layers(workspace: &Workspace, files: &[String], problems: &mu
         if found.iter().any(|(_, paths)| paths.iter().any(|glob| super::NameGlob::new(glob).matches(path))) {
             continue;
         }
-        let keys: Vec<String> =
+        let mut keys: Vec<String> =
             found.iter().flat_map(|(pattern, _)| pattern.groups()).map(|k| format!("`{k}`")).collect();
+        if found.iter().any(|(pattern, _)| pattern.uses(PatternVariable::Role)) {
+            keys.push("`role`".to_owned());
+        }
         let what = format!("`data/{path}` is not read: no node has this {}", keys.join(" and "));
         problems.push(Problem::warning(what).about_value(path));
     }
 }
 
 /// The layers that the nodes read by this pattern.
-fn list_read_paths(pattern: &LayerPattern, nodes: &[Arc<NodeFile>]) -> BTreeSet<String> {
+pub(super) fn list_read_paths(pattern: &LayerPattern, nodes: &[Arc<NodeFile>]) -> BTreeSet<String> {
     let mut paths = BTreeSet::new();
     for node in nodes {
         let roles: Vec<Option<&str>> = match pattern.uses(PatternVariable::Role) {

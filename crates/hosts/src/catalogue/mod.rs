@@ -29,6 +29,7 @@ mod layer_pattern;
 mod layer_set;
 mod lookup;
 mod lookup_sources;
+mod lost_layers;
 mod misspelt_paths;
 mod misspelt_variables;
 mod module_graph;

@@ -68,6 +68,8 @@ rules! {
     StatelessService: Refuse;
     /// A file of a service changes, but the service is stopped, and the data does not start it.
     StoppedListener: Warn;
+    /// No node reads a layer that this node has read before, so nothing is pruned.
+    LostLayer: Warn;
     /// A setting is removed, but stays in force for its service.
     NeededSetting: Warn;
     /// A command writes to a file whose whole content another module manages. The check after the run finds the difference.

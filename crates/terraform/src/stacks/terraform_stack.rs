@@ -37,6 +37,8 @@ pub struct TerraformStack {
     pub parts: Vec<PathBuf>,
     /// Subfolders that belong to other stacks.
     pub foreign: BTreeSet<PathBuf>,
+    /// The folders of the other stacks, if it has a variable file outside its own folder.
+    pub(super) neighbours: BTreeSet<PathBuf>,
     /// The source of its code, if the tree no longer has the stack.
     pub removed_source: Option<RemovedSource>,
 }
@@ -163,10 +165,13 @@ impl TerraformStack {
         parts.extend(stack.watch_paths.iter().map(|path| normalize_path(&root.join(path))));
         parts.extend(inputs.variables.iter().cloned());
         let others = graph.stacks.iter().filter(|other| !other.external && other.path != stack.path);
+        let shares_variables = inputs.variables.iter().any(|path| !normalize_path(path).starts_with(&folder));
+        let neighbours = others.clone().filter(|_| shares_variables).map(|other| root.join(&other.path)).collect();
         let foreign = others.map(|other| root.join(&other.path)).filter(|path| path.starts_with(&folder));
         let settings = if stack.path == ROOT { list_hidden_folders(&folder) } else { Vec::new() };
         Ok(TerraformStack {
             foreign: foreign.chain(settings).collect(),
+            neighbours,
             plan_command: format!("suil infra plan --stacks {}", stack.key),
             tree_options: String::new(),
             title: format!("stack `{}`", stack.key),

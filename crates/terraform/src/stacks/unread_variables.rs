@@ -2,9 +2,12 @@
 
 use super::TerraformSession;
 use super::secret_variables::{list_variable_files, read_final_values};
-use crate::hcl::HclVariable;
+use crate::graph::terraform_settings::normalize_path;
+use crate::hcl::{self, HclVariable};
 use crate::layer::unread_files::check_own_variable_files;
 use serde_json::Value;
+use std::path::Path;
+use suil_base::core::file;
 use suil_base::core::{Problem, Result, nearest::is_misspelling, problem::ProblemKind};
 
 impl TerraformSession<'_> {
@@ -28,17 +31,16 @@ impl TerraformSession<'_> {
                 && value.filter(|value| !value.is_null()) == default.filter(|value| !value.is_null())
         };
 
-        // A file outside the stack's folder may be shared with stacks that declare its other variables.
-        let is_own =
-            |variable: &&HclVariable| self.environment.root.join(variable.place.path()).starts_with(&self.stack.folder);
-
         let mut problems = Vec::new();
-        for HclVariable { name, place, .. } in
-            given.iter().filter(is_own).filter(|one| !declared.contains_key(&one.name))
-        {
+        for HclVariable { name, place, .. } in given.iter().filter(|one| !declared.contains_key(&one.name)) {
             let Some(meant) = declared.keys().filter(has_its_default).find(|other| is_misspelling(name, other)) else {
                 continue;
             };
+
+            let is_shared = !normalize_path(&self.environment.root.join(place.path())).starts_with(&self.stack.folder);
+            if is_shared && self.stack.neighbours.iter().any(|folder| is_declared_in(folder, name)) {
+                continue;
+            }
 
             let what = format!("{} has no variable `{name}`, so `{meant}` would keep its default", self.stack.title);
             let help = format!("did you mean `{meant}`? If not, set `{meant}` as well");
@@ -46,4 +48,11 @@ impl TerraformSession<'_> {
         }
         if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
+}
+
+/// Any code that has the name in quotes counts, which also covers JSON.
+fn is_declared_in(folder: &Path, name: &str) -> bool {
+    let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+    let mut code = entries.filter(|entry| entry.file_name().to_str().is_some_and(hcl::is_code));
+    code.any(|entry| file::read_text(&entry.path()).is_ok_and(|text| text.contains(&format!("\"{name}\""))))
 }

@@ -229,6 +229,8 @@ impl LookupCache {
 
             match open.workspace.node_file(name) {
                 Ok(node) if roles.is_empty() || roles.iter().any(|role| node.roles.contains(role)) => nodes.push(node),
+                // Its key `role` may be misspelt.
+                Ok(node) if node.roles.first().is_none() => self.problems.extend(node.layer.problems.iter().cloned()),
                 Ok(node) => self.problems.extend(check_misspelt_role(open, &node)),
                 Err(problems) => self.problems.extend(problems),
             }

@@ -353,7 +353,9 @@ impl<'a> NodeValues<'a> {
         let problem = problem.expected(format!("expected a key of `{module}`"));
         match find_nearest(rest.split('.').next().unwrap_or_default(), known.chain(keys.iter().map(String::as_str))) {
             Some(near) if !rest.starts_with(near) => problem.help(format!("did you mean `{module}.{near}`?")),
-            _ if self.own.is_none() => problem.help(format!("if it is a fact of the module, write `facts.{path}`")),
+            _ if self.own.is_none() && module != crate::library::VARS_KEY => {
+                problem.help(format!("if it is a fact of the module, write `facts.{path}`"))
+            }
             _ => problem.help(format!("set `{path}` in a layer of this node")),
         }
     }

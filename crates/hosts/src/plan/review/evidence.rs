@@ -43,6 +43,8 @@ pub struct NodeEvidence {
     pub unjudged_keys: Vec<ResourceId>,
     /// True if suil is unsure whether the node's data has a slip.
     pub has_unsure_data: bool,
+    /// The layers of its last apply that still exist, but that no node reads.
+    pub lost_layers: Problems,
     /// The keys, sudo rules and groups that the plan would revoke in spite of that.
     pub unsure_revocations: Vec<ResourceId>,
 }

@@ -4,6 +4,7 @@ use super::{JsonEntry, MemoryEntry};
 use crate::resource::ResourceId;
 use chrono::DateTime;
 use serde::{Deserialize, Serialize};
+use std::collections::BTreeMap;
 use suil_base::core::clock;
 use suil_base::git::CheckoutState;
 
@@ -31,6 +32,9 @@ pub struct AppliedRun {
     pub old_rights: Option<Vec<ResourceId>>,
     /// True if it was the first installation of a role on the node.
     pub installs_role: bool,
+    /// The digests of the optional layers that the node has read, by their paths. A layer that it has lost stays until that is settled.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub layers: BTreeMap<String, String>,
     pub workspace: WorkspaceIdentity,
     pub git: Option<CheckoutState>,
 }

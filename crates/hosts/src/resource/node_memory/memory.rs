@@ -120,6 +120,11 @@ impl NodeMemory {
         self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
     }
 
+    /// The newest run that was not undone.
+    pub fn find_lasting_run(&self) -> Option<&AppliedRun> {
+        self.list_runs().find(|run| !self.is_undone(run))
+    }
+
     /// The newest first.
     pub fn list_runs(&self) -> impl Iterator<Item = &AppliedRun> {
         self.runs.iter().rev().map(|run| &**run)

@@ -87,6 +87,7 @@ impl MemoryWriter {
                 && !self.memory.is_undone(last)
                 && last.node == self.run.node
                 && last.old_rights == self.run.old_rights
+                && last.layers == self.run.layers
                 && (last.modules.is_empty() || last.modules == self.run.modules)
                 && describe_source(last) == describe_source(&self.run)
         };
@@ -404,7 +405,12 @@ fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan
         git.subject = context.vault.mask().apply(&git.subject);
     }
 
+    let doubted_run = memory.find_lasting_run().filter(|_| planned_node.evidence.has_unsure_data);
+    let mut layers = doubted_run.map(|run| run.layers.clone()).unwrap_or_default();
+    layers.extend(context.workspace.digest_optional_layers(&planned_node.entry));
+
     AppliedRun {
+        layers,
         number: memory.list_runs().next().map_or(1, |last| last.number.saturating_add(1)),
         key: planned_node.session.name().chars().take(8).collect(),
         id: runner.run_id.to_string(),

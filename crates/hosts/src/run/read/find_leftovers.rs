@@ -26,6 +26,11 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let memory = NodeMemory::read(facts);
     let list = &memory.managed;
 
+    if let Some(last) = memory.find_lasting_run().filter(|run| !run.layers.is_empty() && !evidence.has_unsure_data) {
+        evidence.lost_layers = context.workspace.find_lost_layers(entry, &last.layers);
+        evidence.has_unsure_data = !evidence.lost_layers.is_empty();
+    }
+
     let mut parts_only = !options.modules.is_empty();
     let is_sure = !evidence.has_unsure_data;
     let has_setting = context.workspace.always_prunes() && !parts_only && !options.only_reads_facts && is_sure;

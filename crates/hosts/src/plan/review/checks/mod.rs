@@ -74,6 +74,7 @@ pub(super) const PLAN_CHECKS: &[fn(&ReviewInput<'_>) -> Vec<Concern>] = &[
     damaged_memory::check_list,
     left_behind::check_drafts,
     stopped_listeners::check_triggered_services,
+    unsure_data::check_lost_layers,
     unsure_data::check_revocations,
     unsure_data::check_grown_lookups,
     unselected_modules::check_removals,

@@ -6,6 +6,11 @@ use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::rules::Rule;
 use suil_base::core::{Problem, problem::ProblemKind};
 
+pub(super) fn check_lost_layers(input: &ReviewInput<'_>) -> Vec<Concern> {
+    let lost = input.node_evidence.lost_layers.iter();
+    lost.map(|problem| Concern::new(Rule::LostLayer, input.name_node(problem.clone()))).collect()
+}
+
 pub(super) fn check_revocations(input: &ReviewInput<'_>) -> Vec<Concern> {
     let revoked = &input.node_evidence.unsure_revocations;
     if revoked.is_empty() {

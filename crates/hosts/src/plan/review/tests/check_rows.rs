@@ -175,6 +175,9 @@ const ROWS: &[CheckRow] = &[
         ReviewCase::new(&format!("file('/srv/a', content = 'a'), service('shop', restart_on = ['file /srv/a']{state})"))
             .change("service", None, &[("load", "loaded"), ("active", "inactive")])
     }),
+    (Rule::LostLayer, "now no node does", |fires| {
+        write_file().edit(|case| case.node_evidence.lost_layers.extend(fires.then(|| Problem::new("now no node does"))))
+    }),
     (Rule::UnsureRevocation, "still valid: sudoer anna", |fires| {
         write_file().edit(|case| {
             case.node_evidence
