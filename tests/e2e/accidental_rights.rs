@@ -97,3 +97,23 @@ fn check_existing_users(node: &str, workspace: &FleetWorkspace) {
     run_on_node(node, "printf '%s\\n' 'eva ALL=(ALL) ALL' 'eva,kim ALL=(ALL) !ALL' >/etc/sudoers.d/zz");
     workspace.apply_users(node, users, 0);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_lost_layer_revokes_no_sudo_rule_until_it_is_deleted() {
+    let workspace = FleetWorkspace::new(&["debian1"]);
+    workspace.write("data/common.yaml", &format!("{}  - sites/{{site}}.yaml\n", workspace.read("data/common.yaml")));
+    workspace.role("modules: [resources]\n");
+    workspace.write("data/sites/berlin.yaml", "resources:\n  sudoer ops: {rule: 'daemon ALL=(root) /bin/true'}\n");
+    workspace.node("debian1", &node_address("debian1"), "site: berlin\n");
+    workspace.apply("debian1", 0);
+
+    workspace.node("debian1", &node_address("debian1"), "site: germany\n");
+    let refusal = workspace.apply("debian1", 3).stderr;
+    assert!(refusal.contains("still valid: sudoer ops") && refusal.contains("data/sites/berlin.yaml"), "{refusal}");
+    run_on_node("debian1", "test -e /etc/sudoers.d/ops");
+
+    std::fs::remove_file(workspace.path().join("data/sites/berlin.yaml")).expect("removed");
+    workspace.apply("debian1", 0);
+    run_on_node("debian1", "test ! -e /etc/sudoers.d/ops");
+}

@@ -75,6 +75,8 @@ fn the_plays_give_the_same_results_after_each_step() {
     let digest_files = || team.run_shell("find . -path ./suil -prune -o -type f -exec sha256sum {} + | sort");
     let (own_role, files) = (find_example("suil/data/roles/web.yaml"), digest_files());
     team.run_shell(&find_example("suil init suil"));
+    // The inventory of this test names the file of host keys in its SSH arguments.
+    team.run_shell("echo 'sync_logins: yes' >>suil/data/common.yaml");
     team.0.write("suil/data/roles/web.yaml", &own_role);
     team.run_shell(&find_example("suil nodes sync").replace("suil apply", "suil apply --confirm"));
     assert!(run_on_node("debian1", "cat /etc/motd").contains("made in git"));

@@ -224,7 +224,9 @@ pub fn unknown_variable_problem(pattern: &str, name: &str, place: Place) -> Prob
     let problem = problem.expected(format!("expected one of {known}, or a key of node files"));
     match find_similar_variable(name) {
         Some(near) => problem.help(format!("did you mean `{{{near}}}`?")),
-        None if is_group_key(name) => problem.help(format!("add the key to the files of nodes: `{name}: NAME`")),
+        None if is_group_key(name) => problem.help(format!(
+            "add the key to the files of nodes: `{name}: NAME`, or delete this layer from the `hierarchy`"
+        )),
         None => problem.help("choose another name: letters, digits, `-` and `_`, and no key that suil itself uses"),
     }
 }

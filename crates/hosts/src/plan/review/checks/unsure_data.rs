@@ -18,11 +18,16 @@ pub(super) fn check_revocations(input: &ReviewInput<'_>) -> Vec<Concern> {
     }
 
     let problem = Problem::new("its data may have a slip, so this run revokes nothing, and does not change the node");
+
+    // A refused node shows no other warnings of its own.
+    let lost_layers = &input.node_evidence.lost_layers;
+    let problem = lost_layers.iter().fold(problem, |problem, lost| problem.note(&lost.what));
+    let help = lost_layers.first().and_then(|lost| lost.help.clone());
     let problem = revoked
         .iter()
         .fold(problem, |problem, right| problem.note(format!("still valid: {right}")))
         .kind(ProblemKind::Refused)
-        .help("settle the warning about the data, and apply again");
+        .help(help.unwrap_or_else(|| "settle the warning about the data, and apply again".to_owned()));
     vec![Concern::new(Rule::UnsureRevocation, input.name_node(problem))]
 }
 
