@@ -18,7 +18,8 @@ const ACTIONS: [&str; 12] = [
     r#"file: {path: "@/folderITEM", state: directory}"#,
     r#"file: {path: "@/link#ITEM", state: link, src: "/none/{{ word }}", force: yes, follow: no}"#,
     r#"lineinfile: {path: "@/conf", create: yes, regexp: "^key#ITEM=", line: "key#ITEM=VALUE"}"#,
-    r#"lineinfile: {path: "@/conf", create: yes, line: "line#ITEM VALUE."}"#,
+    // This line does not change with `word`: Ansible would keep the old one beside it, and suil replaces it.
+    r#"lineinfile: {path: "@/conf", create: yes, line: "line#ITEM {{ port% }}."}"#,
     r#"blockinfile: {path: "@/block#ITEM", create: yes, block: "<VALUE>"}"#,
     r#"shell: {cmd: "echo {{ word }} $EXTRA >@/made#ITEM", creates: "@/made#ITEM"}"#,
     r#"set_fact: {port%: "<VALUE>"}"#,
