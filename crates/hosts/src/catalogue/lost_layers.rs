@@ -17,7 +17,7 @@ fn digest_layer(text: &str) -> String {
 }
 
 impl Workspace {
-    /// The layers of a node that it can lose without an error. Those of its modules go with the modules.
+    /// The layers of a node that it can lose without an error. The layer of a module is left out, since it goes with the module.
     pub fn digest_optional_layers(&self, entry: &NodeEntry) -> LayerDigests {
         let hierarchy = self.hierarchy();
         let is_optional = |pattern: &&LayerPattern| {

@@ -372,7 +372,7 @@ impl StackRun<'_> {
         self.statuses().into_iter().filter(|status| !is_done(status.state())).map(|stand| stand.row.stack).collect()
     }
 
-    /// Problems that prevent an apply: locks of others, and those of [`StackRun::check_graph`]. A plan continues anyway.
+    /// Problems that prevent an apply: the locks of other runs, and what [`StackRun::check_graph`] refuses. A plan continues anyway.
     pub fn state_conflicts(&self) -> Problems {
         self.lock_conflicts().into_iter().chain(self.check_graph().err()).collect()
     }
