@@ -332,7 +332,7 @@ impl ExampleRecorder {
             ),
             ("shared/all.tfvars", ""),
             ("stacks/a/main.tf", &state("a")),
-            ("stacks/a/.stackorder.yaml", "depends_on: [x/y//stacks/far, stacks/none]\n"),
+            ("stacks/a/.stackorder.yaml", "depends_on: [x/y//stacks/far, stacks/a]\n"),
             ("stacks/b/main.tf", &[state("b").as_str(), reads, module].concat()),
             ("stacks/c/main.tf", &[state("c"), reads.replace("\"a\"", "\"gone\"")].concat()),
             ("stacks/c/.stackorder.yaml", "depends_on: [stacks/b]\n"),

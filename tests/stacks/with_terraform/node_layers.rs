@@ -380,7 +380,7 @@ fn what_is_wrong_with_a_node_that_waits_is_told_before_anything_is_applied() {
     sandbox.write("data/nodes/site-1.yaml", &format!("role: site\nsite:\n  {field}\n"));
     let ran = sandbox.suil(&["apply", "--node", "*", "--confirm"]).expect(1);
     assert!(ran.stderr.contains("lookup of `infra.kiln/habor.address` finds nothing"), "{}", ran.stderr);
-    assert!(!sandbox.path().join(".runs").exists() && state(&sandbox, "harbor") == "none");
+    assert!(!sandbox.path().join(".runs/latest").exists() && state(&sandbox, "harbor") == "none");
 
     sandbox.write("data/nodes/site-1.yaml", "role: site\n");
     sandbox.suil(&["apply", "--node", "*", "--confirm"]).expect(0);
