@@ -115,7 +115,8 @@ fn move_layer(sandbox: &NodeSandbox, path: &str) {
 
 #[test]
 fn a_layer_that_no_node_reads_any_more_holds_back_the_prune_until_it_is_deleted() {
-    let slips: [(&str, fn(&NodeSandbox)); 5] = [
+    type Edit = fn(&NodeSandbox);
+    let slips: [(&str, Edit); 5] = [
         ("data/stages/prod/frontend.yaml", |_| {}),
         ("data/stages/live/demo.yaml", |_| {}),
         ("data/old/anything.yaml", |_| {}),

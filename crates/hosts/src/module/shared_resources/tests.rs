@@ -31,7 +31,9 @@ fn evaluate(module: &Module, (node, data): (&str, &str)) -> (Arc<dyn Resource>, 
         Ok(RevealedSecret::Plaintext(cipher.base64.to_string().into()))
     };
     let mut config = module.config(slice(data).expect("data").as_ref(), &header, &mut reveal).expect("a config");
-    config.others.insert("other".to_owned(), (data != "size: 1").then_some(config.public.clone()).unwrap_or_default());
+    config
+        .others
+        .insert("other".to_owned(), if data == "size: 1" { Default::default() } else { config.public.clone() });
 
     let config = Arc::new(config);
     (module.resources(&config).expect("resources").remove(0), config)
