@@ -141,10 +141,6 @@ fn send_request(agent: &Agent, address: &str, token: Option<&str>) -> Result<Res
 }
 
 fn read_body(mut response: Response<Body>) -> Result<Vec<u8>, Error> {
-    let coding = response.headers().get(header::TRANSFER_ENCODING);
-    if coding.is_some_and(|coding| !coding.as_bytes().eq_ignore_ascii_case(b"chunked")) {
-        return Err(std::io::Error::new(ErrorKind::InvalidData, "its answer has an unknown transfer encoding").into());
-    }
     if response.body().content_length().is_some_and(|length| length > MAX_BODY) {
         return Err(Error::BodyExceedsLimit(MAX_BODY));
     }
@@ -228,7 +224,8 @@ mod tests {
             ("HTTP/1.1 200 OK\r\nContent-Length: 9\r\n\r\nbody", "cut short"),
             ("HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n9\r\nbody", "cut short"),
             ("HTTP/1.1 200 OK\r\nContent-Length: -1\r\n\r\n", "HTTP"),
-            ("HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\n", "unknown transfer encoding"),
+            ("HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip\r\n\r\n", "HTTP"),
+            ("HTTP/1.1 200 OK\r\nTransfer-Encoding: gzip, chunked\r\n\r\n0\r\n\r\n", "HTTP"),
             ("SSH-2.0\r\n\r\n", "HTTP"),
             ("HTTP/1.1 x\r\n\r\n", "HTTP"),
             ("HTTP/1.1 200 OK\r\nContent-Length: 99999999999\r\n\r\n", "too long"),
