@@ -63,7 +63,7 @@ impl OutcomeView<'_> {
             ui::print_stdout(&ui::node_outcomes::render(lines, Paint::ON))?;
         }
         let problems = collect_problems(outcomes, &beside);
-        if driver.cancellation.is_requested() && problems.is_empty() {
+        if self.is_interrupted(outcomes) && problems.is_empty() {
             let what = Problem::new("interrupted").kind(ProblemKind::Interrupted).note(describe_interruption(outcomes));
             ui::print_problems(&[what], driver.mask());
         }
@@ -80,9 +80,19 @@ impl OutcomeView<'_> {
         Ok(self.choose_exit(outcomes, &beside))
     }
 
+    /// An undo that has finished anyway must not look interrupted: repeating it would take back a second run.
+    fn is_interrupted(&self, outcomes: &[(String, run::NodeOutcome)]) -> bool {
+        let mut changed =
+            outcomes.iter().filter(|(_, outcome)| !matches!(outcome, run::NodeOutcome::Nothing)).peekable();
+        let has_finished =
+            changed.peek().is_some() && changed.all(|(_, outcome)| matches!(outcome, run::NodeOutcome::Done { .. }));
+
+        self.driver.cancellation.is_requested() && !(has_finished && self.driver.options.mode == run::RunMode::Undo)
+    }
+
     /// Returns the exit code for these outcomes.
     pub fn choose_exit(&self, outcomes: &[(String, run::NodeOutcome)], beside: &Problems) -> ExitKind {
-        if self.driver.cancellation.is_requested() {
+        if self.is_interrupted(outcomes) {
             return ExitKind::Interrupted;
         }
         let problems = collect_problems(outcomes, beside);

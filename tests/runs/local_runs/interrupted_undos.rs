@@ -2,7 +2,7 @@
 
 use crate::common::{
     node_sandbox::{NODE, NodeSandbox},
-    processes::wait_until,
+    processes::{CommandOutput, wait_until},
     signals::deliver_signal,
     terraform_tree::assert_says,
 };
@@ -155,4 +155,24 @@ fn after_the_undo_of_a_killed_run_the_next_undo_takes_the_run_before_it() {
         sandbox.suil(&["undo", "--node", NODE, "--confirm"]).expect(0);
         assert_eq!(sandbox.read_node_file("conf"), content);
     }
+}
+
+/// With the exit code of an interruption, a pipeline would repeat the undo, and so take back a second run.
+#[test]
+fn an_undo_that_is_stopped_after_its_last_change_has_succeeded() {
+    let sandbox = NodeSandbox::new(&[]);
+    let check = "health_check app: {run: 'if grep -q one @/conf && [ -e @.hold ]; then touch @.begun; \
+        while [ -e @.hold ]; do sleep 0.1; done; fi'}";
+    apply(&sandbox, &["file @/conf: {content: one}", check]);
+    apply(&sandbox, &["file @/conf: {content: two}", check]);
+
+    fs::write(find_signal_file(&sandbox, "hold"), "").expect("written");
+    let child = sandbox.start(&["undo", "--node", NODE, "--confirm"]);
+    wait_until("the check begins", || find_signal_file(&sandbox, "begun").exists());
+    deliver_signal(&child, Signal::TERM);
+    fs::remove_file(find_signal_file(&sandbox, "hold")).expect("removed");
+
+    let ran = CommandOutput::from(child.wait_with_output().expect("an end"));
+    assert_says(&ran.expect(0), &["done", "!interrupted"]);
+    assert_eq!(sandbox.read_node_file("conf"), "one");
 }
