@@ -16,16 +16,11 @@ pub(in crate::plan) struct StayingRight {
 
 const LOGIN_REASON: &str = "suil may need it to become root; it goes once the data has another rule for that";
 
-/// The newest first.
-fn list_lasting_runs(memory: &NodeMemory) -> impl Iterator<Item = &AppliedRun> {
-    memory.list_runs().filter(|run| !memory.is_undone(run))
-}
-
 /// `None` if only older releases have compared the list with the data.
 pub(super) fn recall_old_rights(memory: &NodeMemory) -> Option<&[ResourceId]> {
     match memory.list_runs().next() {
         None if memory.has_empty_list() => Some(&[]),
-        _ => list_lasting_runs(memory).find_map(|run| run.old_rights.as_deref()),
+        _ => memory.list_lasting_runs().find_map(|run| run.old_rights.as_deref()),
     }
 }
 
@@ -49,7 +44,7 @@ impl Leftover {
 
         // An idle apply is recorded only if git shows that its data is new. So only a clean commit is known to be the last data.
         let is_of_commit = |run: &&AppliedRun| run.git.as_ref().is_some_and(|git| git.uncommitted.is_empty());
-        let last_run = list_lasting_runs(memory).find(|run| run.modules.is_empty());
+        let last_run = memory.list_lasting_runs().find(|run| run.modules.is_empty());
         let Some(last_run) = last_run.filter(is_of_commit) else { return true };
 
         let note = memory.find_note(&name_subject(&*self.removal)).filter(|note| note.declared.is_some());

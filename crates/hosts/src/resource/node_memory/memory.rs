@@ -120,9 +120,9 @@ impl NodeMemory {
         self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
     }
 
-    /// The newest run that was not undone.
-    pub fn find_lasting_run(&self) -> Option<&AppliedRun> {
-        self.list_runs().find(|run| !self.is_undone(run))
+    /// The runs that were not undone, the newest first.
+    pub fn list_lasting_runs(&self) -> impl Iterator<Item = &AppliedRun> {
+        self.list_runs().filter(|run| !self.is_undone(run))
     }
 
     /// The newest first.

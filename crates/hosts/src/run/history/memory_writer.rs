@@ -405,7 +405,7 @@ fn describe_run(runner: &HostRunner, planned_node: &PlannedNode, plan: &NodePlan
         git.subject = context.vault.mask().apply(&git.subject);
     }
 
-    let doubted_run = memory.find_lasting_run().filter(|_| planned_node.evidence.has_unsure_data);
+    let doubted_run = memory.list_lasting_runs().next().filter(|_| planned_node.evidence.has_unsure_data);
     let mut layers = doubted_run.map(|run| run.layers.clone()).unwrap_or_default();
     layers.extend(context.workspace.digest_optional_layers(&planned_node.entry));
 

@@ -26,7 +26,9 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let memory = NodeMemory::read(facts);
     let list = &memory.managed;
 
-    if let Some(last) = memory.find_lasting_run().filter(|run| !run.layers.is_empty() && !evidence.has_unsure_data) {
+    if let Some(last) =
+        memory.list_lasting_runs().next().filter(|run| !run.layers.is_empty() && !evidence.has_unsure_data)
+    {
         evidence.lost_layers = context.workspace.find_lost_layers(entry, &last.layers);
         evidence.has_unsure_data = !evidence.lost_layers.is_empty();
     }
