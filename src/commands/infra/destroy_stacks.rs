@@ -7,7 +7,7 @@ use crate::project::CliContext;
 use crate::project::stacks::stack_context::{ConcurrencyArgs, StackContext, request_stack, to_graph_key};
 use crate::project::stacks::stack_discovery::require_named_stacks;
 use crate::project::stacks::stack_selection::{StackSelection, list_named_keys};
-use crate::ui::{self, stack_run_view};
+use crate::ui::{self, ExitKind, stack_run_view};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind, shell};
 use suil_terraform::graph::record_stacks;
@@ -91,15 +91,27 @@ fn destroy_selection(options: &DestroyStacksOptions, stack_context: &StackContex
 /// Destroys stacks whose folder no longer exists.
 fn destroy_removed(options: &DestroyStacksOptions, context: &CliContext) -> CliResult {
     let mut stack_context = StackContext::new(&options.selection.place, context)?;
+    let is_store_incomplete = options.selection.stacks.is_empty() && !stack_context.store.is_shared()?;
+    let refusals = if is_store_incomplete { refuse_unseen_removals(&stack_context)? } else { Problems::new() };
+
+    let exit = destroy_known_removals(options, &mut stack_context, context)?;
+    if refusals.is_empty() {
+        return Ok(exit);
+    }
+    let refused = ui::print_problems(&refusals, &stack_context.mask);
+    Ok(if exit == ExitKind::Done { refused } else { exit })
+}
+
+fn destroy_known_removals(
+    options: &DestroyStacksOptions,
+    stack_context: &mut StackContext,
+    context: &CliContext,
+) -> CliResult {
     let words = &options.selection.stacks;
-    let named = resolve_removed_keys(&stack_context, words)?;
+    let named = resolve_removed_keys(stack_context, words)?;
     // Only its own key overrules the suspicion that a stack was renamed.
     let is_spelt_out = |key: &String| words.iter().any(|word| to_graph_key(word) == *key);
     stack_context.environment.named_for_destroy = !named.is_empty() && named.iter().all(is_spelt_out);
-
-    if options.selection.stacks.is_empty() && !stack_context.store.is_shared()? {
-        warn_of_unseen_removals(&stack_context)?;
-    }
 
     let Some((restored, keys)) = stack_context.restore_removed(&named)? else {
         if stack_context.store.runs(&StackRunFilter { limit: Some(1), ..StackRunFilter::default() })?.is_empty() {
@@ -124,20 +136,18 @@ fn destroy_removed(options: &DestroyStacksOptions, context: &CliContext) -> CliR
     let inputs = stack_context.run_inputs(&restored.graph, &set, &options.concurrency, &progress);
     let work = inputs.new_run(begin);
     let prompt = ConfirmationPrompt { question: QUESTION, confirm: options.confirm, text: options.text };
-    StackCommand::new(work, &progress, &stack_context, context).plan_and_apply(&prompt)
+    StackCommand::new(work, &progress, stack_context, context).plan_and_apply(&prompt)
 }
 
-fn warn_of_unseen_removals(stack_context: &StackContext) -> Result<(), Problem> {
-    let StackContext { environment, graph, store, mask, .. } = stack_context;
-    let warn = |key: String| {
-        Problem::warning(format!("removed stack `{key}` is skipped, because this store has never seen it"))
+/// Such a stack may have moved to another repository with its resources, so only its name destroys it.
+fn refuse_unseen_removals(stack_context: &StackContext) -> Result<Problems, Problem> {
+    let StackContext { environment, graph, store, .. } = stack_context;
+    let refuse = |key: String| {
+        Problem::new(format!("removed stack `{key}` is skipped, because this store has never seen it"))
             .help(format!("to destroy it, run `suil infra destroy --removed --stacks {}`", shell::quote(&key)))
+            .kind(ProblemKind::Refused)
     };
-    ui::print_warnings(
-        &Vec::from_iter(list_unseen_removals(environment, graph, &**store, &[])?.into_iter().map(warn)),
-        mask,
-    );
-    Ok(())
+    Ok(list_unseen_removals(environment, graph, &**store, &[])?.into_iter().map(refuse).collect())
 }
 
 /// The keys of the removed stacks that these arguments name. The store learns of those that it has never seen, as in a new clone.

@@ -116,6 +116,7 @@ fn a_protected_stack_is_not_destroyed(team: &StackTeam) {
         "suil infra resume",
         "suil infra destroy --all --confirm",
         "suil infra terraform --stack stacks/db destroy -auto-approve",
+        "suil infra terraform --stack stacks/db apply --destroy=true -auto-approve",
         "git rm -rq stacks/db; commit; suil infra destroy --removed --confirm",
     ] {
         assert_says(&team.run("anna", script).expect(3), &["`prevent_destroy: true`"]);

@@ -74,7 +74,7 @@ fn a_removed_stack_that_the_store_has_never_seen_is_named() {
     let team = StackTeam::start(TeamStore::Sqlite);
     team.run("anna", "git rm -rq stacks/db; commit; git push -q").expect(0);
 
-    let skipped = team.run("bert", &format!("git pull -q; {APPLY}; suil infra destroy --removed --confirm")).expect(0);
+    let skipped = team.run("bert", &format!("git pull -q; {APPLY}; suil infra destroy --removed --confirm")).expect(3);
     assert_says(&skipped, &["suil infra destroy --removed --stacks stacks/db"]);
     team.run("bert", "suil infra destroy --removed --stacks stacks/db --confirm").expect(0);
     assert_eq!(team.count_resources("db"), 0);

@@ -353,7 +353,6 @@ impl RepositoryApi<'_> {
         self.write(Method::POST, &format!("/actions/runs/{workflow_run}/deployment_protection_rule"), &body).map(drop)
     }
 
-    /// True if GitHub asks reviewers before a job of the environment begins.
     pub fn read_environment(&self, environment: &str) -> Result<EnvironmentState, GithubError> {
         let found: Value = match self.get(&format!("/environments/{}", escape_name(environment))) {
             Err(error) if error.is_missing() => return Ok(EnvironmentState::Missing),
