@@ -50,6 +50,7 @@ user_set() {
             expires=*) user_expires=${user_pair#*=} ;;
             password_days=*) user_days=${user_pair#*=} ;;
             ssh_key=*) user_key=${user_pair#*=} ;;
+            *) fail "user_set has no key ${user_pair%%=*}" ;;
         esac
     done
     case $user_late_shell$user_shell in

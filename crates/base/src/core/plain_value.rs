@@ -25,6 +25,11 @@ impl PlainValue {
         PlainValue::Map(IndexMap::new())
     }
 
+    /// A map whose values are all text.
+    pub fn from_texts<'a>(entries: impl IntoIterator<Item = (&'a str, &'a str)>) -> PlainValue {
+        entries.into_iter().map(|(key, text)| (key, PlainValue::from(text))).collect()
+    }
+
     /// Returns the JSON form of a type that derives it. What JSON cannot say becomes nothing.
     pub fn from_serialize(value: &impl Serialize) -> PlainValue {
         serde_json::to_value(value).map(PlainValue::from_json_value).unwrap_or_default()

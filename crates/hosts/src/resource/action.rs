@@ -3,7 +3,7 @@
 use super::files::file::build_put_script;
 use super::packages::package_transaction::PackageTransaction;
 use super::{FileContent, SavedLayerPlan};
-use suil_base::core::shell;
+use suil_base::core::{PlainValue, shell};
 
 /// The code that runs on the node: a POSIX sh script as root, with the functions of `collector/`, `LC_ALL=C`, the sbin
 /// folders in PATH, umask 022 and `/dev/null` as stdin. Uploads are complete and verified by sha256 before it starts;
@@ -78,6 +78,23 @@ impl OperationAction {
 
     pub fn call(function: &'static str, args: impl IntoIterator<Item = impl AsRef<str>>) -> OperationAction {
         ActionCode::Call { function, args: args.into_iter().map(|arg| arg.as_ref().to_owned()).collect() }.into()
+    }
+
+    /// Calls `function SUBJECT KEY=VALUE…` with the fields of a struct. `None` and `false` are left out, and lists have commas.
+    pub fn call_with(function: &'static str, subject: &str, arguments: &impl serde::Serialize) -> OperationAction {
+        let format_argument = |(key, value): (&String, &PlainValue)| match value {
+            PlainValue::Null | PlainValue::Bool(false) => None,
+            PlainValue::Bool(true) => Some(format!("{key}=yes")),
+            PlainValue::Str(text) => Some(format!("{key}={text}")),
+            PlainValue::List(items) => {
+                Some(format!("{key}={}", Vec::from_iter(items.iter().filter_map(PlainValue::as_str)).join(",")))
+            }
+            number => Some(format!("{key}={}", number.to_json_line())),
+        };
+
+        let fields = PlainValue::from_serialize(arguments);
+        let words = fields.as_map().into_iter().flatten().filter_map(format_argument);
+        OperationAction::call(function, std::iter::once(subject.to_owned()).chain(words))
     }
 
     /// Adds an upload; see [`FileUpload::beside`].

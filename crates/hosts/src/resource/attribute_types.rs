@@ -93,6 +93,24 @@ impl Attribute {
 }
 
 impl Attribute {
+    pub const fn count(tables: &[&[Attribute]]) -> usize {
+        match tables {
+            [] => 0,
+            [first, rest @ ..] => first.len() + Attribute::count(rest),
+        }
+    }
+
+    /// Joins tables while compiling. `N` is their [`Attribute::count`].
+    pub const fn join<const N: usize>(tables: &[&[Attribute]]) -> [Attribute; N] {
+        let mut joined = [tables[0][0]; N];
+        let (mut rest, mut start) = (tables, 0);
+        while let [table, others @ ..] = rest {
+            joined.split_at_mut(start).1.split_at_mut(table.len()).0.copy_from_slice(table);
+            (rest, start) = (others, start + table.len());
+        }
+        joined
+    }
+
     #[must_use]
     pub const fn in_id(self) -> Attribute {
         Attribute { is_in_id: true, ..self }

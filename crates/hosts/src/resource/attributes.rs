@@ -142,6 +142,10 @@ impl<'a> ResourceAttributes<'a> {
         self.problem(&format!("`{key}` {fault}")).about_attribute(key)
     }
 
+    pub fn missing_problem(&self, key: &str) -> Problem {
+        self.attribute_problem(key, "is missing").expected(format!("expected `{key} = \"…\"`"))
+    }
+
     fn wrong_type_problem(&self, key: &str, expected: &str, found: &PlainValue) -> Problem {
         self.attribute_problem(key, &format!("is {}", found.type_name())).expected(format!("expected {expected}"))
     }

@@ -225,7 +225,25 @@ pub struct TextDiff {
     pub public_lines: BTreeSet<String>,
 }
 
+impl AttributeDiff {
+    pub fn new(name: &str, before: Option<&str>, after: Option<&str>) -> AttributeDiff {
+        AttributeDiff { name: name.to_owned(), before: before.map(str::to_owned), after: after.map(str::to_owned) }
+    }
+}
+
 impl ResourceDiff {
+    pub fn of(name: &str, before: Option<&str>, after: Option<&str>) -> ResourceDiff {
+        ResourceDiff { attributes: vec![AttributeDiff::new(name, before, after)], text: None }
+    }
+
+    pub fn add(&mut self, name: &str, before: Option<&str>, after: Option<&str>) {
+        self.attributes.push(AttributeDiff::new(name, before, after));
+    }
+
+    pub fn has(&self, name: &str) -> bool {
+        self.attributes.iter().any(|attribute| attribute.name == name)
+    }
+
     pub fn attribute(mut self, name: &str, before: Option<String>, after: Option<String>) -> ResourceDiff {
         self.attributes.push(AttributeDiff { name: name.to_owned(), before, after });
         self

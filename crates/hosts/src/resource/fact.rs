@@ -1,10 +1,11 @@
 //! Facts: the requests to a node, and its answers.
 
 use super::fact_protocol::{CUT_OFF, FactTurn, NO_ANSWER};
+use super::{FactFields, Fields, Resource};
 use std::cmp::Ordering;
 use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
-use suil_base::core::{CollectMap, OrderBy};
+use suil_base::core::{OrderBy, Problem};
 
 pub use super::fact_protocol::{build_request_script, parse_facts};
 
@@ -16,11 +17,19 @@ pub struct FactRequest {
     pub args: Vec<String>,
     /// When the node answers. That is no part of the question, so comparisons leave it out.
     pub(super) turn: FactTurn,
+    /// Says what is wrong with an answer.
+    pub(super) check: fn(&FactFields) -> Result<(), String>,
 }
 
 impl FactRequest {
     pub fn new<'a>(kind: &'static str, args: impl IntoIterator<Item = &'a str>) -> FactRequest {
-        FactRequest { kind, args: args.into_iter().map(str::to_owned).collect(), turn: FactTurn::of_kind(kind) }
+        let args = args.into_iter().map(str::to_owned).collect();
+        FactRequest { kind, args, turn: FactTurn::of_kind(kind), check: |_| Ok(()) }
+    }
+
+    /// A request whose answer is unknown unless it is a complete `T`.
+    pub fn typed<'a, T: Fields>(kind: &'static str, args: impl IntoIterator<Item = &'a str>) -> FactRequest {
+        FactRequest { check: |fields| T::parse(fields).map(drop), ..FactRequest::new(kind, args) }
     }
 
     pub fn is_script(&self) -> bool {
@@ -69,30 +78,6 @@ pub enum FactAnswer {
     Known(FactFields),
     /// The node's error message.
     Unknown(String),
-}
-
-/// Named fields of bytes: `mode`, `owner`, `sha256`, …
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
-pub struct FactFields(pub BTreeMap<String, Vec<u8>>);
-
-impl FactFields {
-    /// The field as text. Bytes that are not UTF-8 are replaced.
-    pub fn text(&self, name: &str) -> Option<String> {
-        self.0.get(name).map(|bytes| String::from_utf8_lossy(bytes).into_owned())
-    }
-
-    pub fn bytes(&self, name: &str) -> Option<&[u8]> {
-        self.0.get(name).map(Vec::as_slice)
-    }
-
-    pub fn set(&mut self, name: &str, value: impl Into<Vec<u8>>) {
-        self.0.insert(name.to_owned(), value.into());
-    }
-
-    /// Builds fields from pairs, for tests and for [`super::Resource::simulate`].
-    pub fn from_pairs<'a>(pairs: impl IntoIterator<Item = (&'a str, &'a str)>) -> FactFields {
-        FactFields(pairs.into_iter().map(|(k, v)| (k.to_owned(), v.as_bytes().to_vec())).collect_map())
-    }
 }
 
 /// All the answers of one node.
@@ -166,6 +151,42 @@ impl Facts {
             Some(FactAnswer::Known(fields)) => Ok(fields),
             Some(FactAnswer::Unknown(words)) => Err(words.clone()),
             None => Err(format!("`{} {}` was never asked for", request.kind, request.args.join(" "))),
+        }
+    }
+
+    /// The answer as its type, or the reason why it is unknown.
+    pub fn read<T: Fields>(&self, request: &FactRequest) -> Result<T, String> {
+        self.known_fields(request).map(T::from_fields)
+    }
+
+    /// The same for a fact without which `resource` can decide nothing.
+    pub fn require<T: Fields>(&self, resource: &dyn Resource, request: &FactRequest) -> Result<T, Problem> {
+        self.read(request).map_err(|words| super::files::path::unknown_state_problem(resource, &words))
+    }
+
+    /// Changes an answer to the expected result of a run. A missing or unknown answer begins as a blank one.
+    pub fn simulate<T: Fields>(&mut self, request: &FactRequest, change: impl FnOnce(&mut T)) {
+        let mut fact = self.read(request).unwrap_or_else(|_| T::from_fields(&FactFields::default()));
+        change(&mut fact);
+        self.put(request, &fact);
+    }
+
+    pub fn put(&mut self, request: &FactRequest, fact: &impl Fields) {
+        self.insert(request.clone(), FactAnswer::Known(fact.to_fields()));
+    }
+
+    /// Changes each known answer to a request that `is_meant` accepts.
+    pub fn simulate_each<T: Fields>(
+        &mut self,
+        is_meant: impl Fn(&FactRequest) -> bool,
+        mut change: impl FnMut(&FactRequest, &mut T),
+    ) {
+        for (request, answer) in self.answers.iter_mut().filter(|(request, _)| is_meant(request)) {
+            if let FactAnswer::Known(fields) = answer {
+                let mut fact = T::from_fields(fields);
+                change(request, &mut fact);
+                *fields = fact.to_fields();
+            }
         }
     }
 

@@ -10,7 +10,7 @@
 //! A token `error=message` makes the answer unknown. Text between records is not part of an answer.
 
 use super::commands::command::TEST;
-use super::fact::{FactAnswer, FactFields, FactRequest, Facts};
+use super::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;
 use std::fmt::Write;
@@ -86,6 +86,7 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
             Some(FactAnswer::Known(fields)) if request.kind == super::files::path::PATH_FACT => {
                 super::files::path::parse_path_answer(fields)
             }
+            Some(FactAnswer::Known(fields)) if let Err(fault) = (request.check)(&fields) => FactAnswer::Unknown(fault),
             Some(answer) => check_fields(request.kind, answer),
             None => FactAnswer::Unknown(describe_missing_answer(request, &noise)),
         };

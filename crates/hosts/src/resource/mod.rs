@@ -7,20 +7,24 @@
 mod absent_facts;
 pub mod accounts;
 mod action;
+mod attribute_traits;
 mod attribute_types;
 mod attributes;
 pub mod build_resource;
 mod change;
+mod choice;
 pub mod commands;
 pub mod compare;
 pub mod databases;
 mod effects;
 pub mod fact;
+mod fact_fields;
 mod fact_protocol;
 mod fact_simulation;
 pub mod fetch;
 mod file_content;
 pub mod files;
+mod given_attribute;
 mod kind;
 pub mod kinds;
 pub mod machine;
@@ -39,14 +43,17 @@ pub mod secret_content;
 mod secret_parts;
 pub mod selinux;
 pub mod services;
+mod shared_attributes;
 pub mod storage;
 mod undo;
 pub mod yaml_wording;
 
 pub use absent_facts::add_absent_facts;
 pub use accounts::authorized_key::parse_public_key;
-pub use accounts::user::{to_membership_id, to_user_id};
+pub use accounts::user::to_user_id;
+pub use accounts::user_change::to_membership_id;
 pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};
+pub use attribute_traits::{AttributeValue, Attributes, PlainAttribute, Wanted, WantedValue, to_digest};
 pub use attribute_types::{Attribute, AttributeDefault, AttributeType};
 pub use attributes::{CommonAttributes, ResourceAttributes, ResourceDeclaration};
 pub use build_resource::{add_secret_parts, build_resource};
@@ -54,17 +61,20 @@ pub use change::{
     AttributeDiff, ChangeNote, ChangeTraits, CommandGuard, LastingDifference, OperationAttempts, OperationVerb,
     ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff,
 };
+pub use choice::{Choice, Ensure};
 pub use commands::health_check::{HealthProbe, HealthSettings};
 pub use commands::probe::Probe;
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use effects::{Effect, PlannedEffects};
-pub use fact::{FactAnswer, FactFields, FactRequest, Facts};
+pub use fact::{FactAnswer, FactRequest, Facts};
+pub use fact_fields::{FactFields, FieldReader, FieldValue, Fields, format_flag, non_empty};
 pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
 pub use fetch::web_source::ControlDownload;
 pub use file_content::FileContent;
 pub use files::file::is_reported_file;
 pub use files::path_conflict::find_conflicts;
 pub use files::setting_separator::AUTOMATIC as AUTOMATIC_SEPARATOR;
+pub use given_attribute::GivenAttribute;
 pub use kind::{
     BuiltResource, Creation, FailedChange, Footprint, MountOrder, Reach, RemovalGuard, RemovalRule, RemovalTurn,
     ResourceKind, ResourceNaming, build_absent,
@@ -87,6 +97,8 @@ pub use services::service::is_access_unit;
 pub use services::service_guard::ServiceGuard;
 pub use services::service_readiness::ServiceReadiness;
 pub use services::service_settings::ServiceSettings;
+pub use shared_attributes::{ContentSource, ContentTemplate, FilePermissions, Mode, Ownership};
+pub use suil_macros::{Attributes, Choice, Fields, Wanted};
 pub use undo::{
     FileCopy, NodeState, ScriptTurn, Undo, UndoLimit, UndoRule, UndoScript, complete_undo, find_final_reason,
     is_part_of_login,
@@ -96,13 +108,14 @@ use accounts::{group, user};
 use fetch::archive;
 use files::file_edit::{ContentRewrite, FileEdit};
 use files::{directory, folder_content, path};
+use std::any::Any;
 use std::sync::Arc;
 use storage::mounts_below;
 use suil_base::core::Advice;
 use suil_base::core::{Place, PlainValue, Problem};
 
 /// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
-pub trait Resource: Send + Sync + std::fmt::Debug {
+pub trait Resource: Any + Send + Sync + std::fmt::Debug {
     /// The kind, as in module code: `file`, `package`, …
     fn kind(&self) -> &'static str;
 
@@ -361,6 +374,18 @@ pub trait Resource: Send + Sync + std::fmt::Debug {
 
     fn id(&self) -> ResourceId {
         ResourceId::new(self.kind(), self.name())
+    }
+
+    /// A problem with the resource, at its place.
+    fn problem(&self, what: &str) -> Problem {
+        Problem { place: self.place(), ..Problem::new(format!("{} `{}`: {what}", self.kind(), self.name())) }
+    }
+}
+
+impl dyn Resource {
+    /// The resource as its own type, for code that asks about one kind.
+    pub fn downcast<T: Resource>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref()
     }
 }
 

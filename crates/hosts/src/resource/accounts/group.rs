@@ -52,7 +52,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(GroupResource {
         common: from.common(from.name)?,
         present: from.present()?,
-        gid: read_account_id(from, "gid")?,
+        gid: from.read_optional("gid", read_account_id)?,
         system: from.boolean("system")?.unwrap_or(false),
         members,
     }))
@@ -155,7 +155,12 @@ impl Resource for GroupResource {
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        warn_of_new_number(self, facts.known_fields(&self.request()).ok()?, "gid", self.gid.filter(|_| self.present)?)
+        warn_of_new_number(
+            self,
+            "gid",
+            &facts.known_fields(&self.request()).ok()?.text("gid")?,
+            self.gid.filter(|_| self.present)?,
+        )
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -209,16 +214,17 @@ pub fn must_be_local(resource: &dyn Resource, fields: &FactFields) -> Result<(),
     if fields.text("source").as_deref() != Some("directory") {
         return Ok(());
     }
-    let problem = Problem::new(format!(
+    Err(directory_service_problem(resource))
+}
+
+pub fn directory_service_problem(resource: &dyn Resource) -> Problem {
+    let what = format!(
         "{} `{}` comes from a directory service (LDAP, SSSD or similar) and differs from the declaration",
         resource.kind(),
         resource.name()
-    ))
-    .help("change it in the directory service, or remove the attribute that differs from the data");
-    Err(match resource.place() {
-        Some(place) => problem.at(place),
-        None => problem,
-    })
+    );
+    path::add_place(resource, Problem::new(what))
+        .help("change it in the directory service, or remove the attribute that differs from the data")
 }
 
 fn read_members(fields: &FactFields) -> Vec<String> {

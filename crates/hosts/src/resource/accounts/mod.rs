@@ -7,4 +7,7 @@ pub(crate) mod group;
 pub mod key_removal;
 pub(super) mod sudoer;
 pub(super) mod user;
+pub mod user_attributes;
+pub mod user_change;
+mod user_fact;
 mod user_login;

@@ -1,7 +1,7 @@
 //! Checks what a user needs to log in: a home folder and a login shell.
 
-use crate::resource::files::path::add_place;
-use crate::resource::{AttributeDiff, Effect, FactFields, Obstacle, PlannedEffects, Resource, ResourceDiff};
+use super::user_fact::{Account, PasswdEntry, ShellFile};
+use crate::resource::{AttributeDiff, Effect, Obstacle, PlannedEffects, Resource, ResourceDiff};
 use suil_base::core::Problem;
 
 /// The change of an existing user's home folder.
@@ -15,49 +15,33 @@ pub enum HomeStep {
     Made,
 }
 
-/// The desired home of an existing user.
-pub struct HomeWish<'a> {
-    /// If it is not given, it does not change.
-    pub home: Option<&'a str>,
-    /// True if suil manages the folder, too, not only the account.
-    pub folder: bool,
-}
+/// The step that an existing user's home needs in addition to the change of the account. Without `new_home`, its path stays.
+///
+/// # Errors
+/// The user could not log in with the new home.
+pub fn plan_home(user: &dyn Resource, new_home: Option<&str>, account: &Account) -> Result<Option<HomeStep>, Problem> {
+    let PasswdEntry { uid, home: old_home, .. } = &account.entry;
 
-impl HomeWish<'_> {
-    /// The step that is needed in addition to the change of the account.
-    ///
-    /// # Errors
-    /// The user could not log in with the new home.
-    pub fn plan(&self, resource: &dyn Resource, fields: &FactFields) -> Result<Option<HomeStep>, Problem> {
-        let uid = fields.text("uid").and_then(|uid| uid.parse::<u32>().ok());
-        // The homes of system users are folders of services, which are never moved.
-        let is_person = uid.is_some_and(|uid| (1000..65_534).contains(&uid));
-        let present = fields.text("home").unwrap_or_default();
-        let has_folder = fields.text("home_folder");
-        if !self.folder || !is_person || fields.text("source").as_deref() == Some("directory") {
-            return Ok(None);
-        }
-        let Some(home) = self.home.filter(|home| *home != present) else {
-            let is_lost =
-                has_folder.as_deref() == Some("no") && !["", "/nonexistent", "/dev/null"].contains(&&*present);
-            return Ok(is_lost.then_some(HomeStep::Made));
-        };
-        let refuse = |what: &str| {
-            let what = format!("user `{}`: the new home `{home}` {what}", resource.name());
-            add_place(resource, Problem::new(what)).note("nothing was changed")
-        };
-        let new_folder = fields.text("new_home").unwrap_or_default();
-        match new_folder.as_str() {
-            "missing" if has_folder.as_deref() == Some("yes") => Ok(Some(HomeStep::Moves)),
-            "missing" => Ok(Some(HomeStep::Made)),
-            "" => Ok(None),
-            "other" => Err(refuse("is not a folder").help("use another path, or move it away on the node")),
-            taken if taken.starts_with("home of ") => Err(refuse(&format!("is the {taken}"))
-                .help("use another path: the SSH keys there also give access to the other account")),
-            owner if owner == "0" || Some(owner) == fields.text("uid").as_deref() => Ok(Some(HomeStep::Adopts)),
-            owner => Err(refuse(&format!("belongs to the user with uid {owner}"))
-                .help(format!("try `chown -R {} {home}` on the node, or use another path", resource.name()))),
-        }
+    // The homes of system users are folders of services, which are never moved.
+    if !uid.parse().is_ok_and(|uid: u32| (1000..65_534).contains(&uid)) {
+        return Ok(None);
+    }
+    let Some(home) = new_home.filter(|home| home != old_home) else {
+        let is_lost = account.home_folder == Some(false) && !["", "/nonexistent", "/dev/null"].contains(&&**old_home);
+        return Ok(is_lost.then_some(HomeStep::Made));
+    };
+
+    let refuse = |what: &str| user.problem(&format!("the new home `{home}` {what}")).note("nothing was changed");
+    match account.new_home.as_str() {
+        "missing" if account.home_folder == Some(true) => Ok(Some(HomeStep::Moves)),
+        "missing" => Ok(Some(HomeStep::Made)),
+        "" => Ok(None),
+        "other" => Err(refuse("is not a folder").help("use another path, or move it away on the node")),
+        taken if taken.starts_with("home of ") => Err(refuse(&format!("is the {taken}"))
+            .help("use another path: the SSH keys there also give access to the other account")),
+        owner if owner == "0" || owner == uid => Ok(Some(HomeStep::Adopts)),
+        owner => Err(refuse(&format!("belongs to the user with uid {owner}"))
+            .help(format!("try `chown -R {} {home}` on the node, or use another path", user.name()))),
     }
 }
 
@@ -74,8 +58,10 @@ impl HomeStep {
 }
 
 /// usermod refuses a new home or number while the user has processes.
-pub fn ask_for_services(account: &ResourceDiff, fields: &FactFields, effects: &PlannedEffects) -> Option<Obstacle> {
-    let uid = fields.text("uid").filter(|_| !effects.follows_command)?;
+pub fn ask_for_services(account: &ResourceDiff, uid: &str, effects: &PlannedEffects) -> Option<Obstacle> {
+    if effects.follows_command {
+        return None;
+    }
     let changed = account.attributes.iter().find(|attribute| ["home", "uid"].contains(&attribute.name.as_str()))?;
 
     let stopped = effects
@@ -83,7 +69,7 @@ pub fn ask_for_services(account: &ResourceDiff, fields: &FactFields, effects: &P
         .iter()
         .filter(|resource| !resource.is_wanted() || resource.wanted().get("running") == Some(&false.into()));
     let stopped = Vec::from_iter(stopped.flat_map(|resource| resource.id().footprint().units));
-    let call = ["print_services_of_user", &uid].into_iter().chain(stopped.iter().map(String::as_str));
+    let call = ["print_services_of_user", uid].into_iter().chain(stopped.iter().map(String::as_str));
 
     let help = "give that service `running: no`, and the user `needs: [service NAME]`, for one apply";
     Some(Obstacle::new(call, format!("its `{}` cannot change while it is in use", changed.name), help))
@@ -95,7 +81,7 @@ pub fn refuses_logins(shell: &str) -> bool {
 }
 
 /// When the login shell can be checked.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ShellState {
     Present,
     /// An earlier operation may install it, so the node checks again before it changes the account.
@@ -111,15 +97,12 @@ pub enum ShellState {
 pub fn check_login_shell(
     resource: &dyn Resource,
     shell: &str,
-    fields: &FactFields,
+    file: Option<ShellFile>,
     effects: &PlannedEffects,
 ) -> Result<ShellState, Problem> {
-    let what = match fields.text("shell_file").as_deref() {
-        None | Some("" | "program") => return Ok(ShellState::Present),
-        _ if refuses_logins(shell) => return Ok(ShellState::Present),
-        Some("missing") => format!("the node has no login shell `{shell}`"),
-        Some(_) => format!("the login shell `{shell}` is not an executable program"),
-    };
+    if matches!(file, None | Some(ShellFile::Program)) || refuses_logins(shell) {
+        return Ok(ShellState::Present);
+    }
     if effects.any_package() || effects.has(&Effect::Path(shell.to_owned())) {
         return Ok(ShellState::Awaited);
     }
@@ -131,14 +114,16 @@ pub fn check_login_shell(
     if effects.coming.iter().any(brings_shell) {
         return Ok(ShellState::Later);
     }
-    let problem = add_place(resource, Problem::new(format!("user `{}`: {what}", resource.name())))
-        .note("sshd refuses a user whose login shell cannot run");
-    Err(match fields.text("shell_file").as_deref() {
-        Some("missing") => problem.help(format!(
+
+    let problem = match file {
+        Some(ShellFile::Missing) => resource.problem(&format!("the node has no login shell `{shell}`")).help(format!(
             "install the package that provides it, for example with `packages.install: [{package}]`, or use another shell"
         )),
-        _ => problem.help("use another shell, such as `/bin/bash`"),
-    })
+        _ => resource
+            .problem(&format!("the login shell `{shell}` is not an executable program"))
+            .help("use another shell, such as `/bin/bash`"),
+    };
+    Err(problem.note("sshd refuses a user whose login shell cannot run"))
 }
 
 #[cfg(test)]
@@ -150,11 +135,10 @@ mod tests {
     #[test]
     fn only_a_later_package_of_its_name_brings_a_shell() {
         let user = build_resource("user", "anna", &PlainValue::map(), None, None).expect("a user");
-        let missing = FactFields::from_pairs([("shell_file", "missing")]);
         let state = |package: &str, shell: &str| {
             let coming = [Effect::Package(package.to_owned())].into();
             let effects = PlannedEffects { coming, ..PlannedEffects::default() };
-            check_login_shell(&*user, shell, &missing, &effects).ok()
+            check_login_shell(&*user, shell, Some(ShellFile::Missing), &effects).ok()
         };
         assert_eq!(state("zsh", "/usr/bin/zsh"), Some(ShellState::Later));
         assert_eq!(state("git", "/usr/bin/git-shell"), Some(ShellState::Later));

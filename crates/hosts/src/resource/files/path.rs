@@ -16,7 +16,7 @@ pub use simulate::{
     simulate_type,
 };
 
-use crate::resource::fact::{FactAnswer, FactFields, FactRequest};
+use crate::resource::{FactAnswer, FactFields, FactRequest};
 use std::fmt::Write;
 
 pub const PATH_FACT: &str = "path";

@@ -82,10 +82,7 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
     Ok(Arc::new(FilesystemResource { common: from.common(name)?, kind, package, label, options }))
 }
 
-/// Asks what a device holds. `kind` is the wanted type; empty if none is wanted.
-pub fn request_device(device: &str, kind: &str) -> FactRequest {
-    FactRequest::new("filesystem", [device, kind])
-}
+pub use super::device_fact::request_device;
 
 /// Returns what a device holds, in words; `None` if it is empty.
 ///

@@ -1,7 +1,9 @@
 //! Volumes, filesystems, mounts and swap.
 
+mod device_fact;
 pub(super) mod filesystem;
 pub(super) mod mount;
+mod mount_attributes;
 mod mount_source;
 pub mod mounts_below;
 mod swap;

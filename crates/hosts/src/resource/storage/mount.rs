@@ -2,12 +2,11 @@
 
 mod mount_risks;
 
-use super::filesystem::request_device;
-use super::mount_source::{MountWords, describe_mounted, escape_fstab, unescape_fstab};
+use super::device_fact::{DeviceFact, request_device};
+use super::mount_attributes::{MountAttributes, MountEnsure};
+use super::mount_source::{MountFact, MountWords, escape_fstab, unescape_fstab};
 use super::{mount_source, swap};
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Number, Text};
-use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::path;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -16,10 +15,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "mount",
     purpose: "Mounts a filesystem, and adds it to /etc/fstab.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the absolute path of the mount point, or `none` for swap" },
-    attributes: ATTRIBUTES,
+    attributes: MountAttributes::TABLE,
     build,
     join: None,
-    facts: &[("mount", &["now root same saved hides login refused"]), ("swap", &["now saved"])],
+    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "mount"],
     failure: FailedChange::Restored,
@@ -31,36 +30,11 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named(
-        "ensure",
-        "`present` only writes the line in `/etc/fstab`; `absent` unmounts the filesystem and removes the line",
-    )
-    .one_of(&["mounted", "present", "absent"]),
-    Text.named("source", "what to mount, such as a device, `UUID=…` or `server:/export`").required(),
-    Text.named("type", "the filesystem's type, such as `ext4` or `nfs`").required(),
-    Text.named("options", "the mount options, separated by commas").defaults_to("defaults"),
-    Number.named("dump", "the fifth field of `/etc/fstab`, for the program `dump`").defaults_to("0"),
-    Number.named("pass", "the order in which fsck checks the filesystem at boot; `0` skips the check").defaults_to("0"),
-    Flag.named("by_uuid", "`yes` writes the filesystem's UUID into `/etc/fstab`, instead of the device's name")
-        .defaults_to("no"),
-    Text.named("replaces", "the old source in `/etc/fstab`, when you move the mount point to another disk"),
-    Flag.named("hide_files", "`yes` allows mounting over a folder that is not empty").defaults_to("no"),
-];
-
 /// For example `mode` of a tmpfs, and quotas of XFS.
 const REMOUNT_NOTE: &str = "options that a remount ignores take effect at the next mount";
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-enum MountEnsure {
-    Mounted,
-    /// In /etc/fstab, mounted or not.
-    Present,
-    Absent,
-}
-
 #[derive(Debug)]
-struct MountResource {
+pub struct MountResource {
     common: CommonAttributes,
     ensure: MountEnsure,
     /// The line of /etc/fstab; empty if it is absent.
@@ -73,47 +47,31 @@ struct MountResource {
     hide_files: bool,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    if swap::is_swap(from)? {
-        return swap::build(from);
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let attributes = MountAttributes::read(from)?;
+    if attributes.kind.as_deref() == Some("swap") {
+        return swap::build(from, &attributes);
     }
+
     let name = from.absolute_path("path", from.name)?;
-    let ensure = match from.choice("ensure")? {
-        "mounted" => MountEnsure::Mounted,
-        "present" => MountEnsure::Present,
-        _ => MountEnsure::Absent,
-    };
-    let word = |key: &str| match from.line(key)? {
-        Some(text) if text.is_empty() => Err(from.attribute_problem(key, "is empty").expected("expected a word")),
-        text => Ok(text.map(|text| escape_fstab(&text))),
-    };
-    let missing = |key: &str| from.attribute_problem(key, "is missing").expected(format!("expected `{key} = \"…\"`"));
-    let filesystem = match (from.boolean("by_uuid")?, from.text("source")?, from.text("type")?) {
-        (Some(true), Some(source), Some(kind)) if source.starts_with('/') => Some(request_device(&source, &kind)),
-        (Some(true), ..) => {
+    let filesystem = match (&attributes.source, &attributes.kind) {
+        _ if !attributes.by_uuid => None,
+        (Some(source), Some(kind)) if source.starts_with('/') => Some(request_device(source, kind)),
+        _ => {
             return Err(from
                 .attribute_problem("by_uuid", "needs the path of a device as `source`")
                 .about_attribute("source")
                 .expected("expected `/dev/…`"));
         }
-        _ => None,
     };
-    let line = if ensure == MountEnsure::Absent {
-        String::new()
-    } else {
-        let source = word("source")?.ok_or_else(|| missing("source"))?;
-        let kind = word("type")?.ok_or_else(|| missing("type"))?;
-        let options = word("options")?.unwrap_or_else(|| "defaults".to_owned());
-        let (dump, pass) = (from.number("dump")?.unwrap_or(0), from.number("pass")?.unwrap_or(0));
-        // It would begin a comment.
-        let source = source.strip_prefix('#').map_or(source.clone(), |rest| format!("\\043{rest}"));
-        format!("{source} {} {kind} {options} {dump} {pass}", escape_fstab(&name))
-    };
+    let line = attributes.format_line(from, &name)?;
+
     // An overlay shows the files of its lower folder.
     let words = MountWords::parse(&line);
     let shows_files = words.kind == "overlay" && words.options.split([',', '=', ':']).any(|word| word == name);
-    let hide_files = from.boolean("hide_files")?.unwrap_or(shows_files);
-    let replaces = from.line("replaces")?;
+    let hide_files = attributes.hide_files.unwrap_or(shows_files);
+
+    let MountAttributes { ensure, replaces, .. } = attributes;
     Ok(Arc::new(MountResource { common: from.common(name)?, ensure, line, filesystem, replaces, hide_files }))
 }
 
@@ -148,101 +106,100 @@ impl Resource for MountResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let ensure = match self.ensure {
-            MountEnsure::Mounted => "mounted",
-            MountEnsure::Present => "present",
-            MountEnsure::Absent => "absent",
-        };
-        PlainValue::from_iter([
-            ("path", PlainValue::from(self.name())),
-            ("ensure", PlainValue::from(ensure)),
-            ("fstab", PlainValue::from(&self.line)),
-        ])
+        PlainValue::from_texts([("path", self.name()), ("ensure", self.ensure.word()), ("fstab", &self.line)])
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let saved = fields.text("saved").map(|line| normalize_fstab(&line)).filter(|line| !line.is_empty());
-        let mounted = fields.text("now").is_some_and(|line| !line.is_empty());
-        let wanted = Some(self.format_line(facts)?).filter(|line| !line.is_empty());
+        let fact: MountFact = facts.require(self, &self.request())?;
+        let (saved, line) = (normalize_fstab(&fact.saved), self.format_line(facts)?);
+        let (shall_mount, shall_remove) = (self.ensure == MountEnsure::Mounted, self.ensure == MountEnsure::Absent);
+        let has_other_source = shall_mount && self.name() != "/" && self.words().differs_from_mounted(&fact);
+        let changes_line = saved != line;
+
         let mut diff = ResourceDiff::default();
-        if saved != wanted {
-            diff = diff.attribute("/etc/fstab", saved.clone(), wanted.clone());
+        if changes_line {
+            diff.add("/etc/fstab", non_empty(&saved), non_empty(&line));
         }
-        let yes_no = |yes: bool| Some(if yes { "yes" } else { "no" }.to_owned());
-        let (shall, shall_not) = (self.ensure == MountEnsure::Mounted, self.ensure == MountEnsure::Absent);
-        let words = MountWords::parse(&self.line);
-        let is_other = shall && self.name() != "/" && words.differs_from_mounted(fields, saved.as_deref());
-        let missing = if shall && !is_other { words.missing_options(fields) } else { Vec::new() };
-        if (shall && !mounted) || (shall_not && mounted) {
-            diff = diff.attribute("mounted", yes_no(mounted), yes_no(shall));
-        } else if is_other {
-            diff = diff.attribute("mounted", Some(describe_mounted(fields)), Some(unescape_fstab(words.source)));
-        } else if !missing.is_empty() && saved == wanted {
-            diff = diff.attribute("options of the mount", None, Some(missing.join(",")));
-        }
+        diff.attributes.extend(self.diff_mounted(&fact, has_other_source, changes_line));
+
         self.check_lasting_sources()?;
-        if saved == wanted && !is_other {
-            self.check_saved_line(fields)?;
-        } else if saved != wanted {
-            self.check_same_disk(fields, facts)?;
+        if changes_line {
+            self.check_same_disk(&fact, facts)?;
+        } else if !has_other_source {
+            self.check_saved_line(&fact)?;
         }
-        if diff.attributes.is_empty() && (shall_not || !force) {
+        if diff.attributes.is_empty() && (shall_remove || !force) {
             return Ok(Vec::new());
         }
-        let hidden = self.find_hidden_files(fields)?;
-        if saved != wanted {
-            self.check_untested_login(fields, saved.as_deref())?;
+
+        let hidden = self.find_hidden_files(&fact)?;
+        if changes_line {
+            self.check_untested_login(&fact)?;
         }
-        let guards_access = self.ensure != MountEnsure::Present && (hidden.is_some() || self.affects_login(fields));
         if hidden.is_some() {
-            diff = diff.attribute("hides", None, hidden);
+            diff.add("hides", None, hidden);
         }
-        let is_remounted = shall && mounted && !is_other && saved != wanted;
-        let (verb, title, script) = self.build_script(is_other);
+
+        let is_remounted = shall_mount && fact.is_mounted() && !has_other_source && changes_line;
+        let (verb, title, script) = self.build_script(has_other_source);
         Ok(vec![ResourceChange {
-            verb: if saved.is_none() && !shall_not { OperationVerb::Create } else { verb },
+            verb: if saved.is_empty() && !shall_remove { OperationVerb::Create } else { verb },
             title: format!("{title} {}", self.name()),
             diff,
             action: OperationAction::script(script),
-            brings: if shall_not { Vec::new() } else { vec![Effect::Path(self.name().to_owned())] },
-            judged_then: self.describe_boot_risks(fields).filter(|_| saved != wanted).map(ChangeNote::Advice),
-            remarks: is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned())).into_iter().collect(),
+            brings: if shall_remove { Vec::new() } else { vec![Effect::Path(self.name().to_owned())] },
+            judged_then: self.describe_boot_risks(&fact).filter(|_| changes_line).map(ChangeNote::Advice),
+            remarks: Vec::from_iter(is_remounted.then(|| ("options", REMOUNT_NOTE.to_owned()))),
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
-            guards_access,
-            undo: self.build_undo(fields, is_other),
+            guards_access: self.ensure != MountEnsure::Present && (hidden.is_some() || self.affects_login(&fact)),
+            undo: self.build_undo(&fact, has_other_source),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
         if let Some(request) = &self.filesystem {
-            simulate_answer(facts, request, &[], |fields| {
-                if fields.text("uuid").is_none_or(|uuid| uuid.is_empty()) {
-                    fields.set("uuid", "new");
-                }
-            });
+            facts.simulate(request, |device: &mut DeviceFact| device.simulate_filesystem(|_| {}));
         }
         self.simulate_hidden_mounts(facts);
-        let line = self.format_line(facts).unwrap_or_else(|_| self.line.clone());
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            fields.set("saved", line.as_str());
-            fields.set("refused", "");
-            match self.ensure {
+
+        let saved = self.format_line(facts).unwrap_or_else(|_| self.line.clone());
+        facts.simulate(&self.request(), |fact: &mut MountFact| {
+            *fact = match self.ensure {
                 MountEnsure::Mounted => {
-                    fields.set("now", self.line.as_str());
-                    fields.set("same", "yes");
-                    fields.set("root", "");
-                    fields.set("hides", "");
+                    MountFact { now: self.line.clone(), same: Some(true), login: fact.login, ..MountFact::default() }
                 }
-                MountEnsure::Absent => fields.set("now", ""),
-                MountEnsure::Present => {}
-            }
+                MountEnsure::Absent => MountFact { now: String::new(), ..fact.clone() },
+                MountEnsure::Present => fact.clone(),
+            };
+            (fact.saved, fact.refused) = (saved, String::new());
         });
     }
 }
 
 impl MountResource {
+    pub fn words(&self) -> MountWords<'_> {
+        MountWords::parse(&self.line)
+    }
+
+    pub fn ensure(&self) -> MountEnsure {
+        self.ensure
+    }
+
+    /// The difference from what is mounted now.
+    fn diff_mounted(&self, fact: &MountFact, has_other_source: bool, changes_line: bool) -> Option<AttributeDiff> {
+        let (name, before, after) = match (self.ensure, fact.is_mounted()) {
+            (MountEnsure::Mounted, false) => ("mounted", Some("no".to_owned()), "yes".to_owned()),
+            (MountEnsure::Absent, true) => ("mounted", Some("yes".to_owned()), "no".to_owned()),
+            _ if has_other_source => ("mounted", Some(fact.describe_source()), unescape_fstab(self.words().source)),
+            (MountEnsure::Mounted, true) if !changes_line => {
+                ("options of the mount", None, self.words().missing_options(fact).join(","))
+            }
+            _ => return None,
+        };
+        (!after.is_empty()).then(|| AttributeDiff::new(name, before.as_deref(), Some(&after)))
+    }
+
     /// Returns the verb, the start of the title and the script. `is_other`: another source is mounted.
     fn build_script(&self, is_other: bool) -> (OperationVerb, &'static str, String) {
         let point = self.quote_point();
@@ -263,9 +220,9 @@ impl MountResource {
         (OperationVerb::Change, title, format!("{read}{function} {point} {line}{more}\n"))
     }
 
-    fn build_undo(&self, fields: &FactFields, has_other_source: bool) -> Undo {
+    fn build_undo(&self, fact: &MountFact, has_other_source: bool) -> Undo {
         let path = self.name();
-        let is_mounted = fields.text("now").is_some_and(|now| !now.is_empty());
+        let is_mounted = fact.is_mounted();
         let shall_be_mounted = self.ensure == MountEnsure::Mounted;
 
         let mut states = Vec::new();
@@ -278,8 +235,8 @@ impl MountResource {
             states.push(NodeState::Value(NodeState::MEMORY_FILES, path.to_owned()));
         }
 
-        let before = ["saved", "now", "root"].map(|name| shell::quote(&fields.text(name).unwrap_or_default()));
-        let code = format!("mount_restore {} {} keep-size\n", self.quote_point(), before.join(" "));
+        let before = shell::join([fact.saved.as_str(), &fact.now, &fact.root]);
+        let code = format!("mount_restore {} {before} keep-size\n", self.quote_point());
         let title = shall_be_mounted.then(|| format!("{} {path}", if is_mounted { "remount" } else { "unmount" }));
         Undo { states, script: Some(UndoScript { code, turn: ScriptTurn::Early, title }), ..Undo::default() }
     }
@@ -291,21 +248,21 @@ impl MountResource {
 
     /// A new mount hides the mounts below its folder, and the content of their folders.
     fn simulate_hidden_mounts(&self, facts: &mut Facts) {
-        let now = facts.known_fields(&self.request()).ok().and_then(|fields| fields.text("now"));
-        if self.ensure != MountEnsure::Mounted || now.is_none_or(|now| !now.is_empty()) {
+        let is_new = facts.read(&self.request()).is_ok_and(|fact: MountFact| !fact.is_mounted());
+        if self.ensure != MountEnsure::Mounted || !is_new {
             return;
         }
-        for (request, answer) in facts.answers.iter_mut().filter(|(request, _)| request.kind == "mount") {
-            if let FactAnswer::Known(fields) = answer
-                && request.args.last().is_some_and(|folder| path::is_below(folder, self.name()))
-            {
-                fields.set("hides", "");
-                // A planned mount has no `root`. It is made after this one.
-                if fields.text("root").is_some_and(|root| !root.is_empty()) {
-                    fields.set("now", "");
-                }
+
+        let is_below = |request: &FactRequest| {
+            request.kind == "mount" && request.args.last().is_some_and(|folder| path::is_below(folder, self.name()))
+        };
+        facts.simulate_each(is_below, |_, fact: &mut MountFact| {
+            fact.hides.clear();
+            // A planned mount has no `root`. It is made after this one.
+            if !fact.root.is_empty() {
+                fact.now.clear();
             }
-        }
+        });
     }
 
     /// The line of /etc/fstab, with the UUID of the filesystem if it should have that.
@@ -313,20 +270,20 @@ impl MountResource {
         let Some(request) = self.filesystem.as_ref().filter(|_| !self.line.is_empty()) else {
             return Ok(self.line.clone());
         };
-        let fields = facts.known_fields(request).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let uuid = fields.text("uuid").filter(|uuid| !uuid.is_empty());
-        let Some(uuid) = uuid else {
-            let device = request.args.first().map(String::as_str).unwrap_or_default();
-            let problem = Problem::new(format!("mount `{}`: {device} has no filesystem on the node", self.name()));
-            return Err(path::add_place(self, problem).help("declare filesystem() for the device before the mount"));
+        let device: DeviceFact = facts.require(self, request)?;
+        let Some(uuid) = device.content().and_then(|content| non_empty(&content.uuid)) else {
+            let device = request.args.first().map_or("", String::as_str);
+            return Err(self
+                .problem(&format!("{device} has no filesystem on the node"))
+                .help("declare filesystem() for the device before the mount"));
         };
         let rest = self.line.split_once(' ').map_or("", |(_, rest)| rest);
         Ok(format!("UUID={uuid} {rest}"))
     }
 
     fn request(&self) -> FactRequest {
-        let (how, source) = MountWords::parse(&self.line).comparison();
-        FactRequest::new("mount", [escape_fstab(self.name()).as_str(), how, &source, self.name()])
+        let (how, source) = self.words().comparison();
+        FactRequest::typed::<MountFact>("mount", [escape_fstab(self.name()).as_str(), how, &source, self.name()])
     }
 }
 

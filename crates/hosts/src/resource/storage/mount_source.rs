@@ -1,6 +1,40 @@
 //! Compares the source in a line of /etc/fstab with the current mount.
 
-use crate::resource::FactFields;
+use crate::resource::{Fields, non_empty};
+
+/// What a node says about a mount point.
+#[derive(Clone, Default, Fields)]
+pub struct MountFact {
+    /// The words of the current mount, as in /etc/fstab; empty if nothing is mounted.
+    pub now: String,
+    /// The part of the filesystem that is mounted.
+    pub root: String,
+    /// Whether the wanted device or folder is mounted; `None` for another kind of source.
+    pub same: Option<bool>,
+    /// Its line of /etc/fstab.
+    pub saved: String,
+    /// The first names that a new mount would hide.
+    pub hides: String,
+    /// True if the keys of the login user are below it.
+    pub login: bool,
+    /// Why the kernel refuses the saved line.
+    pub refused: String,
+}
+
+impl MountFact {
+    pub fn is_mounted(&self) -> bool {
+        !self.now.is_empty()
+    }
+
+    /// For a diff: `/dev/sda1`, or `/dev/sda1[/srv/old]` for a part of it.
+    pub fn describe_source(&self) -> String {
+        let source = unescape_fstab(MountWords::parse(&self.now).source);
+        match self.root.as_str() {
+            "" | "/" => source,
+            root => format!("{source}[{}]", unescape_fstab(root)),
+        }
+    }
+}
 
 /// The words of a line of /etc/fstab, or the same words for a current mount.
 #[derive(Clone, Copy, Default)]
@@ -60,19 +94,17 @@ impl<'a> MountWords<'a> {
         }
     }
 
-    /// True if the mounted source is not the one in this line. `saved` is the earlier line of /etc/fstab.
-    pub fn differs_from_mounted(&self, fields: &FactFields, saved: Option<&str>) -> bool {
-        let now = fields.text("now").unwrap_or_default();
-        let now = MountWords::parse(&now);
+    /// True if the mounted source is not the one in this line.
+    pub fn differs_from_mounted(&self, fact: &MountFact) -> bool {
+        let now = MountWords::parse(&fact.now);
         // If systemd mounts the path on demand, it uses the new line of /etc/fstab.
         if now.source.is_empty() || now.kind == "autofs" {
             return false;
         }
-        match fields.text("same").as_deref() {
-            Some("no") => return true,
-            Some("yes") => return self.is_other_subvolume(fields),
-            _ => {}
+        if let Some(is_same) = fact.same {
+            return !is_same || self.is_other_subvolume(fact);
         }
+
         let is_shared = |kind: &str| kind.starts_with("nfs") || ["cifs", "smb3"].contains(&kind);
         if is_shared(self.kind) {
             return !is_shared(now.kind) || self.source.trim_end_matches('/') != now.source.trim_end_matches('/');
@@ -82,22 +114,21 @@ impl<'a> MountWords<'a> {
         }
         // For other file systems, the kernel may show the same source in another way. So it counts as different only if
         // the earlier line of /etc/fstab had another one, too.
-        let saved = saved.map(MountWords::parse);
+        let saved = non_empty(&fact.saved).map(MountWords::parse);
         self.source != now.source && saved.is_some_and(|saved| saved.source != self.source)
     }
 
     /// A remount does not change the subvolume of btrfs.
-    fn is_other_subvolume(&self, fields: &FactFields) -> bool {
+    fn is_other_subvolume(&self, fact: &MountFact) -> bool {
         let wanted = self.options.split(',').filter_map(|option| option.strip_prefix("subvol=")).next_back();
-        let root = fields.text("root").filter(|root| !root.is_empty());
-        match (wanted, root) {
+        match (wanted, non_empty(&fact.root)) {
             (Some(wanted), Some(root)) if self.kind == "btrfs" => wanted.trim_matches('/') != root.trim_matches('/'),
             _ => false,
         }
     }
 
     /// Options of this line that the mount lacks. Only options that the kernel reports for every mount are compared.
-    pub fn missing_options(&self, fields: &FactFields) -> Vec<&'static str> {
+    pub fn missing_options(&self, fact: &MountFact) -> Vec<&'static str> {
         const FLAGS: &[(&str, &str)] = &[
             ("ro", "rw"),
             ("noexec", "exec"),
@@ -106,8 +137,7 @@ impl<'a> MountWords<'a> {
             ("noatime", "atime"),
             ("nodiratime", "diratime"),
         ];
-        let now = fields.text("now").unwrap_or_default();
-        let now = MountWords::parse(&now);
+        let now = MountWords::parse(&fact.now);
         if now.source.is_empty() || now.kind == "autofs" || now.kind.starts_with("fuse") {
             return Vec::new();
         }
@@ -129,16 +159,6 @@ pub fn is_unstable_name(device: &str) -> bool {
 
 /// The help for a name that has passed to another disk.
 pub const USE_STABLE_NAME: &str = "disks can change their names at boot: name the disk as in /dev/disk/by-id";
-
-/// The current mount for a diff: `/dev/sda1`, or `/dev/sda1[/srv/old]` for a part of it.
-pub fn describe_mounted(fields: &FactFields) -> String {
-    let now = fields.text("now").unwrap_or_default();
-    let source = unescape_fstab(MountWords::parse(&now).source);
-    match fields.text("root").filter(|root| !["", "/"].contains(&root.as_str())) {
-        Some(root) => format!("{source}[{}]", unescape_fstab(&root)),
-        None => source,
-    }
-}
 
 /// Escapes a word as in /etc/fstab and /proc/mounts.
 pub fn escape_fstab(word: &str) -> String {
@@ -192,6 +212,10 @@ fn encode_device_name(name: &str) -> String {
 mod tests {
     use super::*;
 
+    fn read<const N: usize>(fields: [(&str, &str); N]) -> MountFact {
+        MountFact::from_fields(&crate::resource::FactFields::from_pairs(fields))
+    }
+
     #[test]
     fn each_spelling_of_a_source_is_compared_in_its_way() {
         for (line, how, path) in [
@@ -226,17 +250,17 @@ mod tests {
             ("nas:/b /p nfs x-systemd.automount", "systemd-1 /p autofs rw", "", "nas:/a /p nfs ro", false),
             ("nas:/b /p nfs ro", "", "", "nas:/a /p nfs ro", false),
         ] {
-            let fields = FactFields::from_pairs([("now", now), ("same", same)]);
-            assert_eq!(MountWords::parse(line).differs_from_mounted(&fields, Some(saved)), differs, "{line}, {now}");
+            let fact = read([("now", now), ("same", same), ("saved", saved)]);
+            assert_eq!(MountWords::parse(line).differs_from_mounted(&fact), differs, "{line}, {now}");
         }
     }
 
     #[test]
     fn a_subvolume_is_a_part_of_the_source() {
-        let fields = |root| FactFields::from_pairs([("now", "/dev/sda1 /p btrfs rw"), ("same", "yes"), ("root", root)]);
+        let fact = |root| read([("now", "/dev/sda1 /p btrfs rw"), ("same", "yes"), ("root", root)]);
         let line = MountWords::parse("/dev/sda1 /p btrfs noatime,subvol=@home 0 0");
-        assert!(line.differs_from_mounted(&fields("/@"), None));
-        assert!(!line.differs_from_mounted(&fields("/@home"), None));
+        assert!(line.differs_from_mounted(&fact("/@")));
+        assert!(!line.differs_from_mounted(&fact("/@home")));
     }
 
     #[test]
@@ -249,8 +273,8 @@ mod tests {
         ] {
             let now = format!("tmpfs /p tmpfs {now}");
             let line = format!("tmpfs /p tmpfs {options} 0 0");
-            let fields = FactFields::from_pairs([("now", now.as_str())]);
-            assert_eq!(MountWords::parse(&line).missing_options(&fields), missing, "{options}");
+            let fact = read([("now", now.as_str())]);
+            assert_eq!(MountWords::parse(&line).missing_options(&fact), missing, "{options}");
         }
     }
 

@@ -1,0 +1,64 @@
+//! What a node says about a block device or a file that may hold a filesystem.
+
+use crate::resource::{FactRequest, Fields};
+
+#[derive(Fields)]
+pub struct DeviceFact {
+    /// Whether the node can make a filesystem of the wanted type.
+    pub tool: Option<bool>,
+    /// For swap: the bytes that a file at this path can have; empty if its folder is missing.
+    pub room: String,
+    #[field(flatten)]
+    pub device: Device,
+}
+
+#[derive(Fields)]
+pub enum Device {
+    #[field(device = "missing")]
+    Missing,
+    #[field(device = "block")]
+    Block(DeviceContent),
+    #[field(device = "file")]
+    File(DeviceContent),
+}
+
+#[derive(Clone, Default, Fields)]
+pub struct DeviceContent {
+    /// In words; empty if it is empty.
+    pub holds: String,
+    #[field(name = "type")]
+    pub kind: String,
+    pub label: String,
+    pub uuid: String,
+    /// The bytes of a file.
+    pub size: String,
+    /// The bytes of a block device.
+    pub capacity: String,
+    /// `DEVICE LABEL` of each other device that /etc/fstab finds by its label.
+    pub other_labels: Vec<String>,
+}
+
+/// `kind` is the wanted type of filesystem; empty if none is wanted.
+pub fn request_device(device: &str, kind: &str) -> FactRequest {
+    FactRequest::typed::<DeviceFact>("filesystem", [device, kind])
+}
+
+impl DeviceFact {
+    /// `None` if the device is missing.
+    pub fn content(&self) -> Option<&DeviceContent> {
+        match &self.device {
+            Device::Missing => None,
+            Device::Block(content) | Device::File(content) => Some(content),
+        }
+    }
+
+    /// Gives the device a filesystem with a UUID, and lets `change` describe it.
+    pub fn simulate_filesystem(&mut self, change: impl FnOnce(&mut DeviceContent)) {
+        let mut content = self.content().cloned().unwrap_or_default();
+        if content.uuid.is_empty() {
+            content.uuid = "new".to_owned();
+        }
+        change(&mut content);
+        self.device = Device::Block(content);
+    }
+}
