@@ -9,7 +9,7 @@
 //!
 //! A token `error=message` makes the answer unknown. Text between records is not part of an answer.
 
-use super::commands::command::TEST;
+use super::test_fact::TEST;
 use super::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;

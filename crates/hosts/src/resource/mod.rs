@@ -45,6 +45,7 @@ pub mod selinux;
 pub mod services;
 mod shared_attributes;
 pub mod storage;
+pub mod test_fact;
 mod undo;
 pub mod yaml_wording;
 
@@ -99,6 +100,7 @@ pub use services::service_readiness::ServiceReadiness;
 pub use services::service_settings::ServiceSettings;
 pub use shared_attributes::{ContentSource, ContentTemplate, FilePermissions, Mode, Ownership};
 pub use suil_macros::{Attributes, Choice, Fields, Wanted};
+pub use test_fact::TestFact;
 pub use undo::{
     FileCopy, NodeState, ScriptTurn, Undo, UndoLimit, UndoRule, UndoScript, complete_undo, find_final_reason,
     is_part_of_login,

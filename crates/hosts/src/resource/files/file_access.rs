@@ -2,7 +2,7 @@
 
 use super::path::{self, ContentDetail, PathState, format_mode};
 use crate::resource::attributes::ResourceAttributes;
-use crate::resource::{AttributeDiff, FactFields, Facts, ResourceChange};
+use crate::resource::{AttributeDiff, FactFields, Facts, Mode, Ownership, ResourceChange};
 use std::borrow::Cow;
 use suil_base::core::{PlainValue, Problem, shell};
 
@@ -42,6 +42,11 @@ impl DesiredAccess {
             default_mode,
             whole,
         })
+    }
+
+    pub fn new(ownership: Ownership, mode: Option<Mode>, default_mode: u32, whole: bool) -> DesiredAccess {
+        let Ownership { owner, group } = ownership;
+        DesiredAccess { owner, group, mode: mode.map(|mode| mode.0), default_mode, whole }
     }
 
     /// The access of a file in a place where the system allows no other.

@@ -1,10 +1,11 @@
 //! The points and sources of mounts in a folder, which forbid its removal. `remove_folder` on the node checks again.
 
-use super::mount_source::MountWords;
+use super::mount::MountResource;
+use super::mount_attributes::MountEnsure;
 use crate::resource::files::path::{add_place, is_below, unknown_state_problem};
 use crate::resource::{FactRequest, Facts, PlannedEffects, Resource};
 use std::collections::BTreeSet;
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::Problem;
 
 pub const FACT: &str = "mounts_below";
 pub const HOME_FACT: &str = "leaving_home";
@@ -51,17 +52,16 @@ impl<'a> MountsBelow<'a> {
         let mut points: BTreeSet<String> = fields.text("mounts").unwrap_or_default().lines().map(rename).collect();
         let lines: Vec<String> = fields.text("sources").unwrap_or_default().lines().map(rename).collect();
         let mut sources: Vec<_> = lines.iter().cloned().zip(lines.iter().skip(1).cloned()).step_by(2).collect();
-        for mount in effects.settled.iter().filter(|earlier| earlier.kind() == "mount") {
+        for earlier in &effects.settled {
+            let Some(mount) = earlier.downcast::<MountResource>() else { continue };
             let point = rename(mount.name());
-            let wanted = mount.wanted();
-            let ensure = wanted.get("ensure").and_then(PlainValue::as_str);
-            sources.retain(|(_, other)| *other != point || ensure == Some("present"));
-            let line = wanted.get("fstab").and_then(PlainValue::as_str).unwrap_or_default();
-            let needed = MountWords::parse(line).list_source_paths().into_iter().map(|path| rename(&path));
+            sources.retain(|(_, other)| *other != point || mount.ensure() == MountEnsure::Present);
+
+            let needed = mount.words().list_source_paths().into_iter().map(|path| rename(&path));
             sources.extend(needed.filter(|path| is_below(path, folder)).map(|path| (path, point.clone())));
-            match ensure {
-                Some("absent") => points.remove(&point),
-                Some("mounted") if is_below(&point, folder) => points.insert(point),
+            match mount.ensure() {
+                MountEnsure::Absent => points.remove(&point),
+                MountEnsure::Mounted if is_below(&point, folder) => points.insert(point),
                 _ => false,
             };
         }
