@@ -1,12 +1,11 @@
 //! `download`: a file from a web server.
 
-use super::known_address::{KnownAddresses, build_check_script, to_address_entry};
+use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source::{self, ControlDownload};
 use crate::file_methods;
-use crate::resource::AttributeType::{Flag, Pairs, Text};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::files::path::{self, PathState, PathType};
+use crate::resource::files::path::{self, PathState};
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -14,10 +13,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "download",
     purpose: "Downloads a file.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the file's absolute path on the node" },
-    attributes: ATTRIBUTES,
+    attributes: DownloadAttributes::TABLE,
     build,
     join: None,
-    facts: &[("downloader", &["tool"])],
+    facts: &[],
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -26,60 +25,70 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("url", "the HTTP or HTTPS address of the file").required(),
-    Text.named("sha256", "the file's checksum, as `sha256sum` prints it").required_when("without `trusted`"),
-    Flag.named(
-        "trusted",
-        "`yes` accepts the file without a checksum, and downloads it if it is missing or has a new `url`",
-    )
-    .defaults_to("no"),
-    Attribute::OWNER,
-    Attribute::GROUP,
-    Attribute::FILE_MODE,
-    Pairs.named("headers", "HTTP headers such as `Authorization`, which suil treats as secret"),
-    Text.named("via", "`control` downloads the file on your machine and uploads it to the node")
-        .one_of(&["node", "control"]),
-    Attribute::ensure("`absent` removes the file"),
-];
+#[derive(Attributes)]
+struct DownloadAttributes {
+    /// The HTTP or HTTPS address of the file.
+    #[attribute(required)]
+    url: Option<String>,
+    /// The file's checksum, as `sha256sum` prints it.
+    #[attribute(required_when = "without `trusted`", read = web_source::read_sha256)]
+    sha256: Option<String>,
+    /// `yes` accepts the file without a checksum, and downloads it if it is missing or has a new `url`.
+    trusted: bool,
+    #[attribute(flatten)]
+    ownership: Ownership,
+    #[attribute(flatten)]
+    permissions: FilePermissions,
+    /// HTTP headers such as `Authorization`, which suil treats as secret.
+    #[attribute(shown_as = Pairs, read = web_source::read_headers)]
+    headers: Vec<String>,
+    /// `control` downloads the file on your machine and uploads it to the node.
+    via: Via,
+    /// `absent` removes the file.
+    ensure: Ensure,
+}
+
+/// The machine that downloads.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
+enum Via {
+    Node,
+    Control,
+}
 
 #[derive(Debug)]
 struct DownloadResource {
     /// The file at the path. Its content is the download.
     file: FileResource,
+    /// `None` if the file is absent.
     source: Option<Arc<ControlDownload>>,
-    /// True if the node itself downloads.
-    by_node: bool,
+    via: Via,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
-    let present = from.present()?;
-    let sha256 = web_source::read_sha256(from)?;
-    if present && sha256.is_none() && from.boolean("trusted")? != Some(true) {
-        return Err(from
-            .attribute_problem("sha256", "is missing")
-            .expected("expected the digest of the file, or `trusted = True` to accept whatever the server sends"));
+    let DownloadAttributes { url, sha256, trusted, ownership, permissions, headers, via, ensure } =
+        Attributes::read(from)?;
+
+    let mut source = None;
+    if ensure.is_present() {
+        if sha256.is_none() && !trusted {
+            let expected = "expected the digest of the file, or `trusted = True` to accept whatever the server sends";
+            return Err(from.missing_problem("sha256").expected(expected));
+        }
+        let url = web_source::check_url(from, "url", url.ok_or_else(|| from.missing_problem("url"))?)?;
+        source = Some(Arc::new(ControlDownload { url, headers, sha256: sha256.clone(), fingerprints: Vec::new() }));
     }
-    let by_node = from.choice("via")? == "node";
-    let source = match present {
-        true => Some(Arc::new(ControlDownload {
-            url: web_source::read_url(from)?,
-            headers: web_source::read_headers(from)?,
-            sha256: sha256.clone(),
-            fingerprints: Vec::new(),
-        })),
-        false => None,
-    };
+
+    let access = DesiredAccess::new(ownership, permissions.mode, 0o644, ensure.is_present());
     let file = FileResource {
         content: source.clone().map(FileContent::Download),
         sha256,
-        present,
+        present: ensure.is_present(),
         shown: false,
         write_words: "download".to_owned(),
-        ..FileResource::new("download", from.common(path.clone())?, path, DesiredAccess::read(from, 0o644, present)?)
+        ..FileResource::new("download", from.common(path.clone())?, path, access)
     };
-    Ok(Arc::new(DownloadResource { file, source, by_node }))
+    Ok(Arc::new(DownloadResource { file, source, via }))
 }
 
 impl Resource for DownloadResource {
@@ -87,7 +96,7 @@ impl Resource for DownloadResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let mut requests = self.file.requests();
-        requests.extend((self.by_node && self.source.is_some()).then(web_source::request_downloader));
+        requests.extend((self.via == Via::Node && self.source.is_some()).then(web_source::request_downloader));
         requests
     }
 
@@ -95,7 +104,7 @@ impl Resource for DownloadResource {
         let mut wanted = self.file.wanted();
         if let Some(source) = &self.source {
             wanted.set("url", &source.url);
-            wanted.set("via", if self.by_node { "node" } else { "control" });
+            wanted.set("via", self.via.word());
         }
         wanted
     }
@@ -115,18 +124,16 @@ impl Resource for DownloadResource {
         for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
             addresses.forget_others(change);
             change.traits.follows_memory = force && addresses.has_changed && change.verb != OperationVerb::Create;
-            if change.diff.attributes.iter().all(|attribute| attribute.name != "content") && addresses.has_changed {
+
+            if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
+                let digest = source.sha256.as_ref().map(|sha256| format!(", sha256 {sha256:.12}"));
+                content.after = Some(source.url.clone() + digest.as_deref().unwrap_or_default());
+            } else if addresses.has_changed {
                 change.remarks.push(("url", source.url.clone()));
             }
-            let content = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content");
-            if let Some(content) = content {
-                let digest = source.sha256.as_ref().and_then(|sha256| sha256.get(..12));
-                let digest = digest.map_or(String::new(), |digest| format!(", sha256 {digest}"));
-                content.after = Some(format!("{}{digest}", source.url));
-            }
-            if self.by_node {
-                let expected = web_source::check_downloader(self, facts, effects)?.map(ChangeNote::Precondition);
-                change.judged_then = expected.or(change.judged_then.take());
+
+            if self.via == Via::Node {
+                change.judged_then = web_source::check_downloader(self, facts, effects)?.or(change.judged_then.take());
                 change.action = self.download_on_node(source, facts)?;
             }
         }
@@ -135,7 +142,7 @@ impl Resource for DownloadResource {
 
     fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
         let file = self.file.limit_access()?;
-        Some(Arc::new(DownloadResource { file, source: self.source.clone(), by_node: self.by_node }))
+        Some(Arc::new(DownloadResource { file, source: self.source.clone(), via: self.via }))
     }
 
     fn scope_entry(&self) -> Option<ResourceId> {
@@ -154,35 +161,31 @@ impl Resource for DownloadResource {
 
 impl DownloadResource {
     fn check_address(&self, source: &Arc<ControlDownload>) -> OperationAction {
-        if !self.by_node {
+        if self.via == Via::Control {
             // The control machine compares the digest before it uploads anything.
             let script = OperationAction::script("rm -f -- \"$1\"\n");
             return script.with_upload(FileContent::Download(source.clone()), Some("/var/tmp/download"));
         }
 
-        let headers = if source.headers.is_empty() { "" } else { " \"$1\"" };
-        let script = build_check_script(&source.url, source.sha256.as_deref().unwrap_or("-"), headers);
-        OperationAction { uploads: upload_headers(&source.headers), ..OperationAction::script(script) }
+        call_with_headers(format_check_call(&source.url, source.sha256.as_deref().unwrap_or("-")), &source.headers)
     }
 
     fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
-        let found =
-            PathState::read(facts, &self.file.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let (kind, there) = found.follow_links();
-        let real = path::resolve_links(self, self.name(), &found)?;
-        let access = self.file.access.script_arguments(&found, (*kind != PathType::Missing).then_some(there));
-        let words = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
-        let headers = if source.headers.is_empty() { "" } else { " \"$1\"" };
-        let script = format!("download_file {} {access} {words}{headers}\n", shell::quote(real));
-        Ok(OperationAction { uploads: upload_headers(&source.headers), ..OperationAction::script(script) })
+        let found: PathState = facts.require(self, &self.file.request())?;
+        let real = shell::quote(path::resolve_links(self, self.name(), &found)?);
+        let access = self.file.access.script_arguments(&found, (!found.is_missing()).then(|| found.follow_links().1));
+
+        let origin = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
+        Ok(call_with_headers(format!("download_file {real} {access} {origin}"), &source.headers))
     }
 }
 
-/// The headers as a file in the session's private folder, since the script of an operation is part of the plan.
-fn upload_headers(headers: &[String]) -> Vec<FileUpload> {
+/// Passes the headers as a file in the session's private folder, since the script of an operation is part of the plan.
+fn call_with_headers(call: String, headers: &[String]) -> OperationAction {
     if headers.is_empty() {
-        return Vec::new();
+        return OperationAction::script(call + "\n");
     }
+
     let text = headers.join("\n") + "\n";
-    vec![FileUpload { content: FileContent::Bytes(text.into_bytes().into()), beside: None }]
+    OperationAction::script(call + " \"$1\"\n").with_upload(FileContent::Bytes(text.into_bytes().into()), None)
 }

@@ -23,12 +23,8 @@ const SIGNATURES: &[&str] = &[
     "x-goog-",
 ];
 
-fn shorten(digest: &str) -> &str {
-    digest.get(..12).unwrap_or(digest)
-}
-
 fn digest_address(url: &str) -> String {
-    shorten(&digest::sha256(url.as_bytes())).to_owned()
+    format!("{:.12}", digest::sha256(url.as_bytes()))
 }
 
 fn remove_signature(url: &str) -> String {
@@ -39,8 +35,8 @@ fn remove_signature(url: &str) -> String {
 
 /// The entry of a resource in the node's list.
 pub fn to_address_entry(resource: &dyn Resource, url: &str, sha256: Option<&str>) -> ResourceId {
-    let [sha256, url] = [shorten(sha256.unwrap_or("-")), &digest_address(&remove_signature(url))].map(str::to_owned);
-    ResourceId::new(ENTRY, &format!("{sha256} {} {url}", resource.name()))
+    let address = digest_address(&remove_signature(url));
+    ResourceId::new(ENTRY, &format!("{:.12} {} {address}", sha256.unwrap_or("-"), resource.name()))
 }
 
 /// What the node's list says about the path of a resource.
@@ -91,7 +87,7 @@ impl KnownAddresses {
     }
 }
 
-/// `headers` is empty, or the word for their upload.
-pub fn build_check_script(url: &str, sha256: &str, headers: &str) -> String {
-    format!("{}{headers}\n", shell::join(["check_download", url, sha256]))
+/// The call without its line end. A file with headers may follow.
+pub fn format_check_call(url: &str, sha256: &str) -> String {
+    shell::join(["check_download", url, sha256])
 }

@@ -3,7 +3,6 @@
 
 use super::release::{find_release_path, find_release_source};
 use crate::common_methods;
-use crate::resource::AttributeType::Text;
 use crate::resource::files::path;
 use crate::resource::*;
 
@@ -11,10 +10,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "old_releases",
     purpose: "Deletes all releases but the current and the previous one.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the absolute path of the folder that holds the releases" },
-    attributes: ATTRIBUTES,
+    attributes: OldReleasesAttributes::TABLE,
     build,
     join: None,
-    facts: &[("old_releases", &["releases"])],
+    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk"],
     failure: FailedChange::Partial,
@@ -24,10 +23,23 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("current", "the folder name of the new release, if no `release` builds it").for_stock_modules(),
-    Text.named("repo", "the address of a repository whose checkouts also count as releases").for_stock_modules(),
-];
+#[derive(Attributes)]
+struct OldReleasesAttributes {
+    /// The folder name of the new release, if no `release` builds it.
+    #[attribute(for_stock_modules)]
+    current: Option<String>,
+    /// The address of a repository whose checkouts also count as releases.
+    #[attribute(for_stock_modules)]
+    repo: Option<String>,
+}
+
+#[derive(Default, Fields)]
+struct OldReleasesFact {
+    /// The names of the releases that can be removed.
+    releases: Vec<String>,
+    /// A changed file of each release that stays.
+    changed: Option<Vec<String>>,
+}
 
 #[derive(Debug)]
 struct OldReleases {
@@ -38,20 +50,14 @@ struct OldReleases {
     repo: String,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
-    let current = from.text("current")?;
-    if let Some(current) = &current
-        && (current.is_empty() || current.contains('/'))
-    {
-        let what = format!("`current` is `{}`", current.escape_debug());
-        return Err(from
-            .problem(&what)
-            .about_attribute("current")
-            .expected(format!("expected the name of a folder in {path}")));
+    let OldReleasesAttributes { current, repo } = Attributes::read(from)?;
+    if let Some(current) = current.as_ref().filter(|name| name.is_empty() || name.contains('/')) {
+        let problem = from.attribute_problem("current", &format!("is `{}`", current.escape_debug()));
+        return Err(problem.expected(format!("expected the name of a folder in {path}")));
     }
-    let repo = from.text("repo")?.unwrap_or_else(|| "-".to_owned());
-    Ok(Arc::new(OldReleases { current, repo, common: from.common(path)? }))
+    Ok(Arc::new(OldReleases { common: from.common(path)?, current, repo: repo.unwrap_or("-".to_owned()) }))
 }
 
 impl Resource for OldReleases {
@@ -66,14 +72,11 @@ impl Resource for OldReleases {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([
-            ("path", PlainValue::from(self.name())),
-            ("current", PlainValue::from(self.current.as_deref())),
-        ])
+        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("current", self.current.to_value())])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let fact: OldReleasesFact = facts.require(self, &self.request())?;
         let new_release = find_release_path(facts, self.name());
         if self.current.is_none() && new_release.is_none() {
             return Err(path::unknown_state_problem(self, "it has no `current`, and no `release` has this folder"));
@@ -87,50 +90,52 @@ impl Resource for OldReleases {
             return Ok(Vec::new());
         }
 
-        let names = fields.text("releases").unwrap_or_default();
-        let releases = names.lines().map(|name| format!("{}/{name}", self.name()));
-        let remove = |release: String| ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove the old release {release}"),
-            action: OperationAction::call("remove_release", [release.as_str(), &self.repo]),
-            ..ResourceChange::default()
-        };
-        let is_unused = |release: &String| {
-            !effects.declared_paths.iter().chain(&new_release).any(|own| path::is_below(own, release))
-        };
-        Ok(releases.filter(is_unused).map(remove).collect())
+        let mut changes = Vec::new();
+        for release in fact.releases.iter().map(|name| format!("{}/{name}", self.name())) {
+            if !effects.declared_paths.iter().chain(&new_release).any(|used| path::is_below(used, &release)) {
+                changes.push(ResourceChange {
+                    verb: OperationVerb::Remove,
+                    title: format!("remove the old release {release}"),
+                    action: OperationAction::call("remove_release", [release.as_str(), &self.repo]),
+                    ..ResourceChange::default()
+                });
+            }
+        }
+        Ok(changes)
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let changed = facts.known_fields(&self.request()).ok()?.text("changed")?;
-        let source = find_release_source(facts, self.name());
-        let mut changed =
-            changed.lines().filter(|file| source.is_none_or(|source| !path::is_below(file, source))).peekable();
-        changed.peek()?;
+        let mut changed = facts.read::<OldReleasesFact>(&self.request()).ok()?.changed?;
+        if let Some(source) = find_release_source(facts, self.name()) {
+            changed.retain(|file| !path::is_below(file, source));
+        }
 
-        let problem =
-            Problem::warning(format!("old releases in {} stay, because files were added or changed", self.name()));
-        let problem = changed.take(5).fold(problem, |problem, line| problem.note(line.to_owned()));
-        Some(
-            problem.help(
-                "delete them on the node. What `build` of `apps` has added is no obstacle, but a later change is",
-            ),
-        )
+        let what = format!("old releases in {} stay, because files were added or changed", self.name());
+        let help = "delete them on the node. What `build` of `apps` has added is no obstacle, but a later change is";
+        let problem = changed.iter().take(5).fold(Problem::warning(what), Problem::note);
+        (!changed.is_empty()).then(|| problem.help(help))
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        facts.insert(self.request(), FactAnswer::Known(FactFields::default()));
+        facts.put(&self.request(), &OldReleasesFact::default());
     }
 }
 
+/// The runs whose checks have not passed, from the node's memory.
+#[derive(Fields)]
+struct UnprovenFact {
+    runs: String,
+}
+
 fn is_node_unproven(facts: &Facts) -> bool {
-    let records = facts.iter().filter(|(request, _)| request.kind == "unproven");
-    records.filter_map(|(request, _)| facts.known_fields(request).ok()?.text("runs")).any(|runs| !runs.is_empty())
+    let mut requests = facts.answers.keys().filter(|request| request.kind == "unproven");
+    requests.any(|request| facts.read::<UnprovenFact>(request).is_ok_and(|fact| !fact.runs.is_empty()))
 }
 
 impl OldReleases {
     /// No release has the name `..`, so the node then lists all that are not serving.
     fn request(&self) -> FactRequest {
-        FactRequest::new(KIND.name, [self.name(), self.current.as_deref().unwrap_or(".."), &self.repo])
+        let current = self.current.as_deref().unwrap_or("..");
+        FactRequest::typed::<OldReleasesFact>(KIND.name, [self.name(), current, &self.repo])
     }
 }

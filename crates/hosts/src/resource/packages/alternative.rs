@@ -1,19 +1,16 @@
 //! `alternative`: the program that runs under a common name such as `editor`.
 
 use crate::common_methods;
-use crate::resource::AttributeType::{Number, Text};
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "alternative",
     purpose: "Chooses the program behind a generic name, with update-alternatives.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the generic name, such as `editor`" },
-    attributes: ATTRIBUTES,
+    attributes: AlternativeAttributes::TABLE,
     build,
     join: None,
-    facts: &[("alternative", &["path known priority link"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &["update-alternatives"],
     failure: FailedChange::Partial,
@@ -23,37 +20,55 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("path", "the absolute path of the program to use").required(),
-    Text.named("link", "the generic path, such as `/usr/bin/editor`; needed if no package has registered the program"),
-    Number.named("priority", "the priority with which `link` registers the program").defaults_to("50"),
-];
+#[derive(Debug, Attributes, Wanted)]
+struct AlternativeAttributes {
+    /// The absolute path of the program to use.
+    #[attribute(read = GivenAttribute::path)]
+    path: String,
+    /// The generic path, such as `/usr/bin/editor`; needed if no package has registered the program.
+    #[attribute(read = read_link)]
+    link: Option<String>,
+    /// The priority with which `link` registers the program.
+    #[attribute(default = "50", not_wanted)]
+    priority: Option<i64>,
+}
 
 const PRIORITY: i64 = 50;
+
+/// A text is empty if the tool does not print it.
+#[derive(Default, Fields)]
+struct AlternativeFact {
+    /// The program that runs under the name.
+    path: String,
+    /// True if the wanted program is registered.
+    known: bool,
+    priority: String,
+    link: String,
+}
 
 #[derive(Debug)]
 struct AlternativeResource {
     common: CommonAttributes,
-    path: String,
-    /// The path of the common name, and the priority, for a program that no package has registered.
-    registration: Option<(String, Option<i64>)>,
+    attributes: AlternativeAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let good = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
-    if from.name.starts_with(['.', '-']) || !from.name.chars().all(good) {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
+    if from.name.starts_with(['.', '-']) || !from.name.chars().all(is_allowed) {
         return Err(from.problem("this is not a valid name").expected("expected a name such as `editor`"));
     }
-    let path = from.absolute_path("`path`", &from.required("path")?)?;
-    let link = from.line("link")?.map(|link| from.absolute_path("`link`", &link)).transpose()?;
-    let priority = from.number("priority")?;
-    if priority.is_some() && link.is_none() {
+
+    let attributes = AlternativeAttributes::read(from)?;
+    if attributes.priority.is_some() && attributes.link.is_none() {
         return Err(from
             .attribute_problem("priority", "is set without `link`")
             .expected("expected the path of the common name, such as `link = \"/usr/bin/editor\"`"));
     }
-    let registration = link.map(|link| (link, priority));
-    Ok(Arc::new(AlternativeResource { common: from.common(from.name)?, path, registration }))
+    Ok(Arc::new(AlternativeResource { common: from.common(from.name)?, attributes }))
+}
+
+fn read_link(given: &GivenAttribute<'_>) -> Result<String, Problem> {
+    given.check_path(&given.line()?)
 }
 
 impl Resource for AlternativeResource {
@@ -64,67 +79,60 @@ impl Resource for AlternativeResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::from_iter([("path", PlainValue::from(&self.path))]);
-        if let Some((link, priority)) = &self.registration {
-            wanted.set("link", link);
-            wanted.set("priority", priority.unwrap_or(PRIORITY));
+        let mut wanted = self.attributes.to_wanted();
+        if self.attributes.link.is_some() {
+            wanted.set("priority", self.attributes.priority.unwrap_or(PRIORITY));
         }
         wanted
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let found = fields.text("path").filter(|path| !path.is_empty());
-        let read = |name: &str| fields.text(name).filter(|text| !text.is_empty());
-        let mut diff = ResourceDiff::default().attribute("path", found.clone(), Some(self.path.clone()));
-        if let Some((link, priority)) = &self.registration {
-            for (name, wanted) in
-                [("link", Some(link.clone())), ("priority", priority.map(|number| number.to_string()))]
-            {
-                if wanted.is_some() && read(name).is_some() && read(name) != wanted {
-                    diff = diff.attribute(name, read(name), wanted);
-                }
+        let fact: AlternativeFact = facts.require(self, &self.request())?;
+        let AlternativeAttributes { path, link, priority } = &self.attributes;
+        let priority = priority.map(|number| number.to_string());
+
+        let mut diff = ResourceDiff::of("path", non_empty(&fact.path), Some(path));
+        for (name, found, wanted) in [("link", &fact.link, link), ("priority", &fact.priority, &priority)] {
+            if !found.is_empty() && wanted.as_ref().is_some_and(|wanted| wanted != found) {
+                diff.add(name, Some(found), wanted.as_deref());
             }
         }
         let registers_again = diff.attributes.len() > 1;
-        if found.as_ref() == Some(&self.path) && !registers_again && !force {
+        if fact.path == *path && !registers_again && !force {
             return Ok(Vec::new());
         }
-        let is_known = fields.text("known").as_deref() == Some("yes") || self.registration.is_some();
+
+        let is_known = fact.known || link.is_some();
         if !is_known && !effects.any_package() {
-            let what = format!("alternative `{}`: no package has registered {} for it", self.name(), self.path);
-            return Err(path::add_place(self, Problem::new(what))
+            return Err(self
+                .problem(&format!("no package has registered {path} for it"))
                 .expected("expected a program that `update-alternatives --display` lists")
                 .help("declare its package before it, or give `link`, such as `link = \"/usr/bin/editor\"`"));
         }
-        let mut words = vec![self.name().to_owned(), self.path.clone()];
-        if let Some((link, priority)) = &self.registration {
-            words.extend([
-                link.clone(),
-                priority.map(|number| number.to_string()).or(read("priority")).unwrap_or(PRIORITY.to_string()),
-            ]);
-            words.extend(registers_again.then(|| "again".to_owned()));
+
+        let default_priority = PRIORITY.to_string();
+        let mut arguments = vec![self.name(), path.as_str()];
+        if let Some(link) = link.as_deref() {
+            arguments.extend([link, priority.as_deref().or(non_empty(&fact.priority)).unwrap_or(&default_priority)]);
+            arguments.extend(registers_again.then_some("again"));
         }
         Ok(vec![ResourceChange {
-            title: format!("use {} as {}", self.path, self.name()),
+            title: format!("use {path} as {}", self.name()),
             diff,
-            action: OperationAction::call("alternative_set", words),
-            judged_then: (!is_known)
-                .then(|| format!("a package must register {}", self.path))
-                .map(ChangeNote::Precondition),
+            action: OperationAction::call("alternative_set", arguments),
+            judged_then: (!is_known).then(|| ChangeNote::Precondition(format!("a package must register {path}"))),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            *fields = FactFields::from_pairs([("path", self.path.as_str()), ("known", "yes")])
-        });
+        let path = self.attributes.path.clone();
+        facts.put(&self.request(), &AlternativeFact { path, known: true, ..AlternativeFact::default() });
     }
 }
 
 impl AlternativeResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("alternative", [self.name(), &self.path])
+        FactRequest::typed::<AlternativeFact>(KIND.name, [self.name(), &self.attributes.path])
     }
 }

@@ -1,7 +1,7 @@
 //! `debconf` of a package: the answers to the questions that its installation asks on Debian.
 
-use crate::resource::{ActionCode, FileContent, ResourceAttributes, ResourceChange};
-use suil_base::core::{PlainValue, Problem, digest};
+use crate::resource::*;
+use suil_base::core::digest;
 
 const TYPES: [&str; 5] = ["string", "password", "boolean", "select", "multiselect"];
 const EXPECTED: &str =
@@ -19,10 +19,12 @@ pub struct DebconfAnswers {
     pub public_question: Option<String>,
 }
 
-impl DebconfAnswers {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<Option<DebconfAnswers>, Problem> {
-        let Some(value) = from.value("debconf") else { return Ok(None) };
-        let refuse = |fault: &str| from.attribute_problem("debconf", fault).expected(EXPECTED);
+impl AttributeValue for DebconfAnswers {
+    const TYPE: AttributeType = AttributeType::Pairs;
+
+    fn read(given: &GivenAttribute<'_>) -> Result<DebconfAnswers, Problem> {
+        let GivenAttribute { from, value, .. } = given;
+        let refuse = |fault: &str| given.problem(fault).expected(EXPECTED);
         let pairs = value.as_map().ok_or_else(|| refuse(&format!("is {}", value.type_name())))?;
 
         let mut answers = DebconfAnswers::default();
@@ -40,7 +42,7 @@ impl DebconfAnswers {
                 refuse(&format!("has an answer for `{question}` that debconf cannot take")).expected(expected)
             })?;
             answers.selections += &format!("{} {question} {kind} {answer}\n", from.name);
-            if kind != "password" && from.secrets.has_item("debconf", key) {
+            if kind != "password" && from.secrets.has_item(given.key, key) {
                 answers.public_question = Some(question.to_owned());
             }
             if kind == "password" {
@@ -50,9 +52,17 @@ impl DebconfAnswers {
             }
             answers.questions.push(question.to_owned());
         }
-        Ok((!answers.questions.is_empty()).then_some(answers))
+        Ok(answers)
     }
+}
 
+impl WantedValue for DebconfAnswers {
+    fn to_value(&self) -> PlainValue {
+        digest::sha256(self.selections.as_bytes()).into()
+    }
+}
+
+impl DebconfAnswers {
     pub fn add_to(&self, change: &mut ResourceChange) {
         if let ActionCode::Packages(transaction) = &mut change.action.code {
             transaction.has_answers = true;

@@ -1,7 +1,37 @@
 //! The state of a package on a node.
 
 use super::package::request_package;
-use crate::resource::{FactFields, Facts, PackageTool};
+use crate::resource::{Choice, Facts, Fields, PackageTool};
+
+#[derive(Default, Fields)]
+pub(super) struct PackageFact {
+    /// The name of the package database.
+    tool: String,
+    /// Its lines about the package.
+    pub lines: String,
+    /// The packages that provide a virtual name, separated by spaces.
+    provided_by: String,
+    /// For the tools whose lines do not show a hold.
+    held: Option<bool>,
+    /// For apt and pacman.
+    #[field(name = "there")]
+    pub presence: Option<Presence>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+pub(super) enum Presence {
+    No,
+    Yes,
+    Dependency,
+}
+
+impl PackageFact {
+    /// The answer of a node that lacks the package.
+    pub fn of_family(family: &str) -> PackageFact {
+        let tool = PackageTool::for_family(family).unwrap_or_default().rules().database.to_owned();
+        PackageFact { tool, ..PackageFact::default() }
+    }
+}
 
 /// The state of a package on a node.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
@@ -31,23 +61,19 @@ pub struct InstalledPackage {
 impl InstalledPackage {
     /// Fails with the node's message if the state is unknown.
     pub fn find(name: &str, facts: &Facts) -> Result<InstalledPackage, String> {
-        InstalledPackage::read(facts.known_fields(&request_package(name))?, &facts.family)
+        InstalledPackage::read(&facts.read(&request_package(name))?, &facts.family)
     }
 
-    /// Reads an answer to `package NAME`.
-    ///
-    /// # Errors
-    /// The answer names an unknown package tool, or none.
-    pub fn read(fields: &FactFields, family: &str) -> Result<InstalledPackage, String> {
-        let database = fields.text("tool").unwrap_or_default();
-        let tool = PackageTool::for_database(&database, family);
-        let tool = tool.ok_or_else(|| format!("the node answered with the package tool `{database}`"))?;
-        let mut installed = (tool.rules().parse)(&fields.text("lines").unwrap_or_default());
+    /// Fails if the answer names an unknown package tool, or none.
+    pub(super) fn read(fact: &PackageFact, family: &str) -> Result<InstalledPackage, String> {
+        let tool = PackageTool::for_database(&fact.tool, family);
+        let tool = tool.ok_or_else(|| format!("the node answered with the package tool `{}`", fact.tool))?;
+
+        let mut installed = (tool.rules().parse)(&fact.lines);
         installed.tool = tool;
-        installed.held |= fields.text("held").as_deref() == Some("yes") && !installed.versions.is_empty();
-        installed.provided_by =
-            fields.text("provided_by").unwrap_or_default().split_whitespace().map(str::to_owned).collect();
-        installed.is_dependency = fields.text("there").as_deref() == Some("dependency");
+        installed.held |= fact.held == Some(true) && !installed.versions.is_empty();
+        installed.provided_by = fact.provided_by.split_whitespace().map(str::to_owned).collect();
+        installed.is_dependency = fact.presence == Some(Presence::Dependency);
         Ok(installed)
     }
 

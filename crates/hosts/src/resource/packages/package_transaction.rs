@@ -1,6 +1,6 @@
 //! The changes of several packages as one transaction.
 
-use crate::resource::{ActionCode, CommandGuard, OperationVerb, PackageTool, ResourceChange, ScriptTurn, UndoScript};
+use crate::resource::*;
 use std::collections::BTreeMap;
 use suil_base::core::{plural::format_count, shell};
 
@@ -44,7 +44,15 @@ pub struct PackageStep {
     pub was_dependency: bool,
 }
 
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+impl PackageStep {
+    /// A step without options, with the action and the name as its title.
+    pub fn new(action: PackageAction, name: &str) -> PackageStep {
+        let title = Some((action.word(), name.to_owned()));
+        PackageStep { action, allow: Vec::new(), spec: name.to_owned(), title, was_dependency: false }
+    }
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 pub enum PackageAction {
     Install,
     Latest,
@@ -57,17 +65,6 @@ pub enum PackageAction {
 }
 
 impl PackageAction {
-    pub fn word(self) -> &'static str {
-        match self {
-            PackageAction::Install => "install",
-            PackageAction::Latest => "latest",
-            PackageAction::Keep => "keep",
-            PackageAction::Remove => "remove",
-            PackageAction::Purge => "purge",
-            PackageAction::Avoid => "avoid",
-        }
-    }
-
     pub fn removes(self) -> bool {
         matches!(self, PackageAction::Remove | PackageAction::Purge | PackageAction::Avoid)
     }
@@ -93,11 +90,12 @@ impl PackageTransaction {
     /// One call for each group of like steps, or one for all if some packages are removed and others installed: after a
     /// failed download, the node must not lack both.
     fn format_changes(&self) -> String {
+        let (tool, groups) = (self.tool.rules().name, self.format_groups());
         let removes = |step: &PackageStep| step.action.removes();
-        if !self.steps.iter().any(removes) || self.steps.iter().all(removes) {
-            return self.format_calls(|_| true);
+        if self.steps.iter().any(removes) && !self.steps.iter().all(removes) {
+            return format!("package_together {tool} {}\n", groups.join(" -- "));
         }
-        format!("package_together {} {}\n", self.tool.rules().name, self.format_groups(|_| true).join(" -- "))
+        groups.iter().map(|group| format!("package_change {tool} {group}\n")).collect()
     }
 
     /// The script that prints all packages which this transaction and the `earlier` ones would install. `None` if it
@@ -106,12 +104,15 @@ impl PackageTransaction {
         let installs = |step: &&PackageStep| matches!(step.action, PackageAction::Install | PackageAction::Latest);
         let first = self.steps.iter().find(installs)?;
         let steps = earlier.iter().chain([&self]).flat_map(|transaction| &transaction.steps);
-        let mut words = vec![self.tool.rules().name.to_owned(), format!("-,{}", first.allow.join(","))];
+
+        let mut arguments = vec![self.tool.rules().name.to_owned(), format!("-,{}", first.allow.join(","))];
         for step in steps.filter(|step| step.action != PackageAction::Keep) {
-            (!step.spec.contains('@')).then_some(())?;
-            words.push(format!("{}{}", step.spec, if step.action.removes() { "-" } else { "" }));
+            if step.spec.contains('@') {
+                return None;
+            }
+            arguments.push(format!("{}{}", step.spec, if step.action.removes() { "-" } else { "" }));
         }
-        Some(format!("package_preview {}\n", shell::join(words.iter().map(String::as_str))))
+        Some(format!("package_preview {}\n", shell::join(arguments.iter().map(String::as_str))))
     }
 
     /// The script that installs the removed packages again, and marks the earlier dependencies as such.
@@ -122,11 +123,12 @@ impl PackageTransaction {
         };
         let removed = list(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
         let dependencies = list(|step| step.was_dependency && step.action != PackageAction::Avoid);
-        let (mut lines, mut titles) = (Vec::new(), Vec::new());
         if let Some(pruned) = &self.pruned {
             let named = list(|step| step.title.is_some() && step.action == PackageAction::Remove);
             return Some(pruned.build_script(tool, &named, &removed, &dependencies));
         }
+
+        let (mut lines, mut titles) = (Vec::new(), Vec::new());
         if !removed.is_empty() {
             // They may conflict with the packages that took their place.
             let allow = if self.steps.iter().all(|step| step.action.removes()) { "-" } else { "removals" };
@@ -163,22 +165,12 @@ impl PackageTransaction {
         self.steps.iter().filter_map(|step| step.spec.split(['=', '@']).next())
     }
 
-    fn format_calls(&self, keep: impl Fn(&&PackageStep) -> bool) -> String {
-        self.format_groups(keep)
-            .iter()
-            .map(|group| format!("package_change {} {group}\n", self.tool.rules().name))
-            .collect()
-    }
-
-    fn format_groups(&self, keep: impl Fn(&&PackageStep) -> bool) -> Vec<String> {
-        let head = |step: &PackageStep| {
-            format!(
-                "{} {}",
-                step.action.word(),
-                if step.allow.is_empty() { "-".to_owned() } else { step.allow.join(",") }
-            )
+    fn format_groups(&self) -> Vec<String> {
+        let format_head = |step: &PackageStep| {
+            let options = if step.allow.is_empty() { "-".to_owned() } else { step.allow.join(",") };
+            format!("{} {options}", step.action.word())
         };
-        join_groups(self.steps.iter().filter(keep).map(|step| (head(step), step.spec.as_str())), " ")
+        join_groups(self.steps.iter().map(|step| (format_head(step), step.spec.as_str())), " ")
     }
 }
 
@@ -211,56 +203,54 @@ impl PrunedState {
 
 /// The guard of a transaction that only keeps these packages away.
 pub fn build_avoid_guard<'a>(tool: PackageTool, names: impl IntoIterator<Item = &'a str>) -> CommandGuard {
-    let words = shell::join([tool.rules().name].into_iter().chain(names));
-    CommandGuard::only_if(&format!("has_any_package {words}"), "no package has brought it")
+    let arguments = shell::join([tool.rules().name].into_iter().chain(names));
+    CommandGuard::only_if(&format!("has_any_package {arguments}"), "no package has brought it")
+}
+
+fn find_transaction(change: &ResourceChange) -> Option<&PackageTransaction> {
+    if let ActionCode::Packages(transaction) = &change.action.code { Some(transaction) } else { None }
+}
+
+fn list_steps(change: &ResourceChange) -> impl Iterator<Item = &PackageStep> {
+    find_transaction(change).into_iter().flat_map(|transaction| &transaction.steps)
 }
 
 /// Joins the changes of several packages.
 pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
-    fn list_steps(change: &ResourceChange) -> impl Iterator<Item = (PackageTool, &PackageStep)> {
-        let own = if let ActionCode::Packages(own) = &change.action.code { Some(own) } else { None };
-        own.into_iter().flat_map(|own| own.steps.iter().map(|step| (own.tool, step)))
-    }
-    // The transaction itself keeps such a package away. Nothing changes, so there is nothing to show.
-    let is_shown = |change: &&ResourceChange| list_steps(change).any(|(_, step)| step.action != PackageAction::Avoid);
-    let shown: Vec<&ResourceChange> = changes.iter().filter(is_shown).collect();
-    let shown = if shown.is_empty() { changes.iter().collect() } else { shown };
-    let titles = shown.iter().flat_map(|change| list_steps(change)).flat_map(|(_, step)| &step.title);
+    let uploads = Vec::from_iter(changes.iter().flat_map(|change| change.action.uploads.clone()));
+    let transaction = PackageTransaction {
+        tool: changes.iter().find_map(find_transaction).map(|first| first.tool).unwrap_or_default(),
+        steps: changes.iter().flat_map(list_steps).cloned().collect(),
+        has_answers: !uploads.is_empty(),
+        pruned: changes.iter().find_map(|change| find_transaction(change)?.pruned.clone()),
+    };
+
+    let mut undo = Undo::default();
+    changes.iter().for_each(|change| undo.join(change.undo.clone()));
+    undo.script = transaction.build_undo_script().or(undo.script);
+    undo.stays.retain(|(_, why)| transaction.pruned.is_none() || *why != RETURNS_AS_NEW);
+
+    // Beside other steps, the transaction itself keeps an avoided package away. Nothing changes, so there is nothing to show.
+    let avoids = |step: &PackageStep| step.action == PackageAction::Avoid;
+    let only_avoids = transaction.steps.iter().all(avoids);
+    let shown = Vec::from_iter(changes.iter().filter(|change| only_avoids || !list_steps(change).all(avoids)));
+    let titles = shown.iter().flat_map(|change| list_steps(change)).flat_map(|step| &step.title);
     let verb = shown.first().map(|first| first.verb).filter(|verb| shown.iter().all(|change| change.verb == *verb));
-    let all = || changes.iter().flat_map(list_steps);
-    let tool = all().next().map(|(tool, _)| tool).unwrap_or_default();
-    let guard = all()
-        .all(|(_, step)| step.action == PackageAction::Avoid)
-        .then(|| build_avoid_guard(tool, all().map(|(_, step)| step.spec.as_str())));
-    let pruned = changes.iter().find_map(|change| match &change.action.code {
-        ActionCode::Packages(own) => own.pruned.clone(),
-        _ => None,
-    });
-    let mut joined = ResourceChange {
-        guard,
+    let attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
+
+    ResourceChange {
         verb: verb.unwrap_or(OperationVerb::Change),
         title: join_groups(titles.map(|(word, object)| ((*word).to_owned(), object.as_str())), ", ").join("; "),
-        action: ActionCode::Packages(PackageTransaction {
-            tool,
-            steps: all().map(|(_, step)| step.clone()).collect(),
-            has_answers: changes.iter().any(|change| !change.action.uploads.is_empty()),
-            pruned,
-        })
-        .into(),
+        diff: ResourceDiff { attributes, text: None },
+        guard: only_avoids.then(|| build_avoid_guard(transaction.tool, transaction.list_names())),
+        action: OperationAction { uploads, ..ActionCode::Packages(transaction).into() },
+        undo,
         guards_access: shown.iter().any(|change| change.guards_access),
         judged_then: shown.iter().find_map(|change| change.judged_then.clone()),
         remarks: shown.iter().flat_map(|change| change.remarks.clone()).collect(),
         brings: shown.iter().flat_map(|change| change.brings.clone()).collect(),
         ..ResourceChange::default()
-    };
-    joined.action.uploads = changes.iter().flat_map(|change| change.action.uploads.clone()).collect();
-    changes.iter().for_each(|change| joined.undo.join(change.undo.clone()));
-    if let ActionCode::Packages(transaction) = &joined.action.code {
-        joined.undo.script = transaction.build_undo_script().or(joined.undo.script);
-        joined.undo.stays.retain(|(_, why)| transaction.pruned.is_none() || *why != RETURNS_AS_NEW);
     }
-    joined.diff.attributes = shown.iter().flat_map(|change| change.diff.attributes.clone()).collect();
-    joined
 }
 
 /// Each head with its items, in the order in which the heads first occur.

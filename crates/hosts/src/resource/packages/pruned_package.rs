@@ -81,18 +81,12 @@ impl Resource for PrunedPackage {
         let ActionCode::Packages(transaction) = &mut change.action.code else { return Ok(changes) };
 
         for name in &self.companions {
-            let found =
-                InstalledPackage::find(name, facts).map_err(|words| path::unknown_state_problem(self, &words))?;
+            let found = InstalledPackage::find(name, facts).map_err(|why| path::unknown_state_problem(self, &why))?;
 
             // It may have been marked by hand while the plan waited. The plan then differs, and is not applied.
             if found.is_dependency || found.tool != PackageTool::Apt {
-                transaction.steps.push(PackageStep {
-                    action: PackageAction::Remove,
-                    allow: Vec::new(),
-                    spec: name.clone(),
-                    title: None,
-                    was_dependency: true,
-                });
+                let step = PackageStep::new(PackageAction::Remove, name);
+                transaction.steps.push(PackageStep { title: None, was_dependency: true, ..step });
             }
         }
 

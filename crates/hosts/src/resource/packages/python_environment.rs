@@ -1,25 +1,19 @@
 //! `python_environment`: a virtual environment of Python with packages that pip installs.
 
+use super::python_package::{InstalledVersions, PythonPackage, parse_installed};
 use crate::common_methods;
-use crate::resource::AttributeType::{Text, Texts};
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::{directory, other_writer, path};
+use crate::resource::files::{directory, other_writer};
 use crate::resource::*;
-use pep440_rs::{Version, VersionSpecifiers};
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "python_environment",
     purpose: "Creates a virtual environment and installs packages with pip.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the absolute path of the environment's folder" },
-    attributes: ATTRIBUTES,
+    attributes: PythonAttributes::TABLE,
     build,
     join: None,
-    facts: &[
-        ("python_environment", &["state packages python owner"]),
-        ("python_extras", &["lines"]),
-        ("python_requirements", &["state files"]),
-    ],
+    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Partial,
@@ -31,191 +25,145 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Texts.named("packages", "the packages in pip's notation, such as `flask==3.0.3`"),
-    Text.named("requirements", "the absolute path of a `requirements.txt` on the node"),
-    Text.named("owner", "the user who owns the folder and runs pip").defaults_to("root"),
-];
+#[derive(Debug, Attributes, Wanted)]
+struct PythonAttributes {
+    /// The packages in pip's notation, such as `flask==3.0.3`.
+    #[attribute(not_wanted)]
+    packages: Vec<PythonPackage>,
+    /// The absolute path of a `requirements.txt` on the node.
+    #[attribute(read = GivenAttribute::path)]
+    requirements: Option<String>,
+    /// The user who owns the folder and runs pip.
+    #[attribute(default = "root", read = GivenAttribute::account)]
+    owner: String,
+}
+
+#[derive(Fields)]
+struct EnvironmentFact {
+    state: EnvironmentState,
+    /// The folder of each package.
+    packages: Vec<String>,
+    /// True if the node has python3.
+    python: bool,
+    /// `NAME:NUMBER`; empty if the folder is missing.
+    owner: String,
+    /// Another user who can change it.
+    writer: Option<String>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+enum EnvironmentState {
+    /// Its Python is gone, for example after an upgrade.
+    Broken,
+    Absent,
+    Present,
+    Other,
+}
+
+#[derive(Default, Fields)]
+struct ExtrasFact {
+    /// The requirements of the installed packages that depend on an extra.
+    lines: Vec<String>,
+}
+
+#[derive(Fields)]
+struct RequirementsFact {
+    state: RequirementsState,
+    /// The file, and the files that it includes.
+    files: Vec<String>,
+}
+
+#[derive(Clone, Copy, Choice)]
+enum RequirementsState {
+    Outdated,
+    Missing,
+    Installed,
+}
 
 #[derive(Debug)]
 struct PythonEnvironment {
     common: CommonAttributes,
-    packages: Vec<PythonPackage>,
-    /// The path of a requirements.txt on the node.
-    requirements: Option<String>,
-    owner: String,
+    attributes: PythonAttributes,
 }
 
-#[derive(Debug)]
-struct PythonPackage {
-    /// As given: `flask`, `flask[async]==3.0.3` or `flask>=3,<4`. Spaces are removed.
-    text: String,
-    /// In the form in which pip compares names.
-    name: String,
-    /// Empty if any version will do.
-    versions: VersionSpecifiers,
-    extras: Vec<String>,
-}
-
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
     if path.matches('/').count() < 2 {
         return Err(from.problem("a top-level folder cannot be an environment").expected("expected a deeper path"));
     }
-    let packages = from.list("packages")?.unwrap_or_default().into_iter().map(|text| {
-        parse_package(&text).ok_or_else(|| {
-            from.attribute_problem("packages", &format!("contains `{}`", text.escape_debug()))
-                .expected("expected names of packages, such as `flask`, `flask==3.0.3` or `flask>=3,<4`")
-        })
-    });
-    let packages = packages.collect::<Result<_, _>>()?;
-    let owner = from.account("owner")?.unwrap_or_else(|| "root".to_owned());
-    let requirements =
-        from.text("requirements")?.map(|file| from.absolute_path("`requirements`", &file)).transpose()?;
-    Ok(Arc::new(PythonEnvironment { common: from.common(path)?, packages, requirements, owner }))
-}
-
-fn parse_package(text: &str) -> Option<PythonPackage> {
-    let (name, versions) = text.split_at(text.find(['=', '<', '>', '~', '!']).unwrap_or(text.len()));
-    let (name, versions) = (name.trim_end_matches(' '), versions.replace(' ', ""));
-    let text = format!("{name}{versions}");
-    let versions = versions.parse().ok().filter(|_| !versions.contains(char::is_whitespace))?;
-    let is_word = |word: &str, more: &str| {
-        word.starts_with(|c: char| c.is_ascii_alphanumeric())
-            && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c))
-    };
-    let (plain, extras) = match name.split_once('[') {
-        Some((plain, extras)) => (plain, extras.strip_suffix(']').filter(|extras| is_word(extras, "._-,"))?),
-        None => (name, ""),
-    };
-    let extras = extras.split(',').filter(|extra| !extra.is_empty()).map(normalize_name).collect();
-    is_word(plain, "._-").then(|| PythonPackage { text, name: normalize_name(plain), versions, extras })
-}
-
-impl PythonPackage {
-    fn accepts(&self, version: &str) -> bool {
-        self.versions.is_empty() || version.parse::<Version>().is_ok_and(|version| self.versions.contains(&version))
-    }
-
-    /// `3.0.3`, `>=3, <4` or `installed`.
-    fn describe_versions(&self) -> String {
-        match self.versions.to_string() {
-            text if text.is_empty() => "installed".to_owned(),
-            text => text.trim_start_matches('=').to_owned(),
-        }
-    }
-
-    /// Returns a version that pip could choose.
-    fn find_example_version(&self) -> String {
-        let bounds = self.versions.iter().map(|bound| bound.version());
-        let mut near = bounds.flat_map(|bound| [bound.to_string(), format!("{}.0.0.1", bound.only_release())]);
-        near.find(|version| self.accepts(version)).unwrap_or_else(|| "0".to_owned())
-    }
-}
-
-/// `Zope.Interface` and `zope_interface` are the same package.
-fn normalize_name(name: &str) -> String {
-    let words = name.split(['.', '_', '-']).filter(|word| !word.is_empty());
-    words.collect::<Vec<_>>().join("-").to_ascii_lowercase()
+    Ok(Arc::new(PythonEnvironment { attributes: PythonAttributes::read(from)?, common: from.common(path)? }))
 }
 
 impl Resource for PythonEnvironment {
     common_methods!("python_environment");
 
     fn requests(&self) -> Vec<FactRequest> {
-        let has_extras = self.packages.iter().any(|package| !package.extras.is_empty());
-        [self.request()]
-            .into_iter()
-            .chain(has_extras.then(|| self.request_extras()))
-            .chain(self.request_requirements())
-            .collect()
+        let has_extras = self.attributes.packages.iter().any(|package| !package.extras.is_empty());
+        let mut requests = vec![self.request()];
+        requests.extend(has_extras.then(|| self.request_extras()));
+        requests.extend(self.request_requirements());
+        requests
     }
 
     fn wanted(&self) -> PlainValue {
-        let packages: PlainValue = self.packages.iter().map(|package| PlainValue::from(&package.text)).collect();
-        let mut wanted = PlainValue::from_iter([("packages", packages), ("owner", PlainValue::from(&self.owner))]);
-        if let Some(file) = &self.requirements {
-            wanted.set("requirements", file);
-        }
+        let mut wanted = self.attributes.to_wanted();
+        wanted.set("packages", PlainValue::from_iter(self.list_packages().map(PlainValue::from)));
         wanted
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let state = fields.text("state").unwrap_or_default();
-        if state == "other" {
-            let what = format!("python_environment `{}`: the folder contains something else", self.name());
-            return Err(
-                path::add_place(self, Problem::new(what)).expected("expected a virtual environment, or nothing")
-            );
+        let fact: EnvironmentFact = facts.require(self, &self.request())?;
+        if fact.state == EnvironmentState::Other {
+            let problem = self.problem("the folder contains something else");
+            return Err(problem.expected("expected a virtual environment, or nothing"));
         }
-        let is_new = state != "present";
-        let found = if is_new { Vec::new() } else { read_packages(fields) };
-        let find = |name: &str| found.iter().find(|(known, _)| known == name).map(|(_, version)| version.clone());
-        let is_missing = |package: &&PythonPackage| !find(&package.name).is_some_and(|found| package.accepts(&found));
-        let extras = facts.known_fields(&self.request_extras()).ok().and_then(|fields| fields.text("lines"));
-        let lacks_extra = |package: &PythonPackage| {
-            list_extra_packages(extras.as_deref().unwrap_or_default(), package).any(|name| find(&name).is_none())
-        };
-        let missing: Vec<&PythonPackage> =
-            self.packages.iter().filter(|package| force || is_missing(package) || lacks_extra(package)).collect();
-        // The node prints the name and the number.
-        let owner =
-            fields.text("owner").filter(|found| !found.is_empty() && found.split(':').all(|word| word != self.owner));
-        let owner =
-            owner.filter(|_| state != "absent").map(|found| found.split(':').next().unwrap_or_default().to_owned());
-        let requirements = self.find_outdated_requirements(facts, effects)?;
-        if !is_new && missing.is_empty() && requirements.is_none() && owner.is_none() {
+
+        let PythonAttributes { requirements, owner, .. } = &self.attributes;
+        let is_new = fact.state != EnvironmentState::Present;
+        let (mut missing, diff) = self.compare_packages(&fact.read_versions(), facts, force);
+        missing.extend(self.find_outdated_requirements(facts, effects)?);
+        let other_owner = fact.find_other_owner(owner);
+        if !is_new && missing.is_empty() && other_owner.is_none() {
             return Ok(Vec::new());
         }
-        // Root never takes over the programs of a user. For another owner, the node looks for writers after the change.
-        let is_given = owner.is_some() && !["root", "0"].contains(&self.owner.as_str());
-        let writer =
-            if is_given { None } else { other_writer::reject_other_writer(self, &self.owner, fields, effects)? };
-        let has_python = fields.text("python").as_deref() == Some("yes");
-        if !has_python && !effects.any_package() {
-            let what = format!("python_environment `{}`: the node has no python3", self.name());
-            return Err(path::add_place(self, Problem::new(what)).help("declare package(\"python3-venv\") before it"));
-        }
-        let mut diff = ResourceDiff::default();
-        for package in &missing {
-            let after = package.describe_versions();
-            let after =
-                if lacks_extra(package) { format!("{after}, with {}", package.extras.join(", ")) } else { after };
-            diff = diff.attribute(&package.name, find(&package.name), Some(after));
-        }
-        let names: Vec<&str> = missing.iter().map(|package| package.text.as_str()).chain(requirements).collect();
-        // With only the missing packages, pip could change the version of another one.
-        let all = self.packages.iter().map(|package| package.text.as_str());
-        let function = if self.requirements.is_some() { "python_install_requirements" } else { "python_install" };
-        let arguments = self.requirements.as_deref().into_iter().chain([self.name(), &self.owner]).chain(all);
-        let mut action = OperationAction::call(function, arguments);
-        if is_new && self.requirements.is_some() {
-            diff = diff.attribute("requirements", None, self.requirements.clone());
-        }
-        if owner.is_some() {
-            diff = diff.attribute("owner", owner, Some(self.owner.clone()));
-            action.surround(&format!("give_folder {}\n", shell::join([self.owner.as_str(), self.name()])), "");
-        }
-        Ok(vec![ResourceChange {
-            verb: if state == "absent" { OperationVerb::Create } else { OperationVerb::Change },
+
+        let mut change = ResourceChange {
             title: match is_new {
                 true => format!("make the Python environment {}", self.name()),
-                false if names.is_empty() => format!("set owner of the Python environment {}", self.name()),
-                false => format!("install {} in {}", names.join(", "), self.name()),
+                false if missing.is_empty() => format!("set owner of the Python environment {}", self.name()),
+                false => format!("install {} in {}", missing.join(", "), self.name()),
             },
             diff,
-            action,
-            undo: match state.as_str() {
-                "absent" => Undo::leaves(self.name().to_owned(), "a Python environment may hold data"),
-                _ => Undo::default(),
-            },
-            judged_then: (!has_python)
-                .then(|| ChangeNote::Precondition("python3 must come with a package".to_owned()))
-                .or(writer),
+            action: self.build_action(),
             brings: vec![Effect::Path(self.name().to_owned()), Effect::Filled(self.name().to_owned())],
             ..ResourceChange::default()
-        }])
+        };
+        if fact.state == EnvironmentState::Absent {
+            change.verb = OperationVerb::Create;
+            change.undo = Undo::leaves(self.name().to_owned(), "a Python environment may hold data");
+        }
+        if is_new && requirements.is_some() {
+            change.diff.add("requirements", None, requirements.as_deref());
+        }
+        if other_owner.is_some() {
+            change.diff.add("owner", other_owner, Some(owner));
+            change.action.surround(&format!("give_folder {}\n", shell::join([owner.as_str(), self.name()])), "");
+        }
+
+        // Root never takes over the programs of a user. For another owner, the node looks for writers after the change.
+        if other_owner.is_none() || ["root", "0"].contains(&owner.as_str()) {
+            let writer = fact.writer.as_deref().unwrap_or_default();
+            change.judged_then = other_writer::check_other_writer(self, owner, writer, effects)?;
+        }
+        if !fact.python {
+            if !effects.any_package() {
+                return Err(self
+                    .problem("the node has no python3")
+                    .help("declare package(\"python3-venv\") before it"));
+            }
+            change.judged_then = Some(ChangeNote::Precondition("python3 must come with a package".to_owned()));
+        }
+        Ok(vec![change])
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
@@ -223,82 +171,104 @@ impl Resource for PythonEnvironment {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            let mut packages =
-                if fields.text("state").as_deref() == Some("present") { read_packages(fields) } else { Vec::new() };
-            for package in &self.packages {
-                let version = package.find_example_version();
-                match packages.iter_mut().find(|(name, _)| *name == package.name) {
-                    Some((_, found)) if !package.accepts(found) => *found = version,
-                    Some(_) => {}
-                    None => packages.push((package.name.clone(), version)),
+        facts.simulate(&self.request(), |fact: &mut EnvironmentFact| {
+            let mut versions = fact.read_versions();
+            for package in &self.attributes.packages {
+                if !versions.get(&package.name).is_some_and(|version| package.accepts(version)) {
+                    versions.insert(package.name.clone(), package.find_example_version());
                 }
             }
-            let lines: Vec<String> =
-                packages.iter().map(|(name, version)| format!("{}-{version}", name.replace('-', "_"))).collect();
-            fields.set("state", "present");
-            fields.set("packages", lines.join("\n"));
-            fields.set("owner", self.owner.as_str());
+
+            let folders = versions.iter().map(|(name, version)| format!("{}-{version}", name.replace('-', "_")));
+            fact.packages = folders.collect();
+            fact.state = EnvironmentState::Present;
+            fact.owner = self.attributes.owner.clone();
         });
+
         facts.answers.remove(&self.request_extras());
         if let Some(request) = self.request_requirements() {
-            simulate_answer(facts, &request, &[], |fields| fields.set("state", "installed"));
+            facts.simulate(&request, |fact: &mut RequirementsFact| fact.state = RequirementsState::Installed);
         }
+    }
+}
+
+impl EnvironmentFact {
+    fn read_versions(&self) -> InstalledVersions {
+        parse_installed(if self.state == EnvironmentState::Present { &self.packages } else { &[] })
+    }
+
+    /// The name of its owner, unless that is `wanted`.
+    fn find_other_owner(&self, wanted: &str) -> Option<&str> {
+        let has_owner = self.state != EnvironmentState::Absent && !self.owner.is_empty();
+        let is_other = has_owner && self.owner.split(':').all(|owner| owner != wanted);
+        self.owner.split(':').next().filter(|_| is_other)
     }
 }
 
 impl PythonEnvironment {
     fn request(&self) -> FactRequest {
-        FactRequest::new("python_environment", [self.name(), &self.owner])
+        FactRequest::typed::<EnvironmentFact>(KIND.name, [self.name(), &self.attributes.owner])
+    }
+
+    fn request_extras(&self) -> FactRequest {
+        FactRequest::typed::<ExtrasFact>("python_extras", [self.name()])
     }
 
     fn request_requirements(&self) -> Option<FactRequest> {
-        Some(FactRequest::new("python_requirements", [self.name(), self.requirements.as_deref()?]))
+        let file = self.attributes.requirements.as_deref()?;
+        Some(FactRequest::typed::<RequirementsFact>("python_requirements", [self.name(), file]))
+    }
+
+    fn list_packages(&self) -> impl Iterator<Item = &str> {
+        self.attributes.packages.iter().map(|package| package.text.as_str())
+    }
+
+    /// Returns the packages that pip must install, and their differences.
+    fn compare_packages(&self, versions: &InstalledVersions, facts: &Facts, force: bool) -> (Vec<&str>, ResourceDiff) {
+        let extras: ExtrasFact = facts.read(&self.request_extras()).unwrap_or_default();
+
+        let (mut missing, mut diff) = (Vec::new(), ResourceDiff::default());
+        for package in &self.attributes.packages {
+            let installed = versions.get(&package.name).map(String::as_str);
+            let mut needed = extras.lines.iter().filter_map(|line| package.find_extra_package(line));
+
+            let mut after = package.describe_versions();
+            if needed.any(|name| !versions.contains_key(&name)) {
+                after += &format!(", with {}", package.extras.join(", "));
+            } else if !force && installed.is_some_and(|version| package.accepts(version)) {
+                continue;
+            }
+            missing.push(package.text.as_str());
+            diff.add(&package.name, installed, Some(&after));
+        }
+        (missing, diff)
     }
 
     /// Returns the file of the requirements if pip must read it. An earlier operation may write it, or a file that it includes.
     fn find_outdated_requirements(&self, facts: &Facts, effects: &PlannedEffects) -> Result<Option<&str>, Problem> {
-        let (Some(file), Some(request)) = (&self.requirements, self.request_requirements()) else { return Ok(None) };
-        let fields = facts.known_fields(&request).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let Some((file, request)) = self.attributes.requirements.as_deref().zip(self.request_requirements()) else {
+            return Ok(None);
+        };
+        let fact: RequirementsFact = facts.require(self, &request)?;
 
         let changed_paths: Vec<String> = effects.changed.iter().flat_map(|id| id.footprint().paths).collect();
-        let may_change = |file: &str| effects.is_filled(file) || changed_paths.iter().any(|path| path == file);
-        let is_rewritten = fields.text("files").unwrap_or_default().lines().any(may_change)
+        let is_rewritten = fact.files.iter().any(|file| effects.is_filled(file) || changed_paths.contains(file))
             || self.common.needs.iter().any(|need| effects.changed.contains(need));
 
-        match fields.text("state").as_deref() {
-            Some("installed") if !is_rewritten => Ok(None),
-            Some("missing") if !is_rewritten && !effects.may_have_side_effects => {
-                let what = format!("python_environment `{}`: the node has no {file}", self.name());
-                Err(path::add_place(self, Problem::new(what))
-                    .help("declare the file or its checkout before the environment"))
-            }
+        match fact.state {
+            RequirementsState::Installed if !is_rewritten => Ok(None),
+            RequirementsState::Missing if !is_rewritten && !effects.may_have_side_effects => Err(self
+                .problem(&format!("the node has no {file}"))
+                .help("declare the file or its checkout before the environment")),
             _ => Ok(Some(file)),
         }
     }
 
-    fn request_extras(&self) -> FactRequest {
-        FactRequest::new("python_extras", [self.name()])
+    /// It names all packages. With only the missing ones, pip could change the version of another one.
+    fn build_action(&self) -> OperationAction {
+        let PythonAttributes { requirements, owner, .. } = &self.attributes;
+        let function = if requirements.is_some() { "python_install_requirements" } else { "python_install" };
+        let arguments = requirements.as_deref().into_iter().chain([self.name(), owner]);
+        OperationAction::call(function, arguments.chain(self.list_packages()))
     }
-}
-
-/// The packages that the extras of `package` need on every system. A line is the folder of a package and its requirement:
-/// `web-1.0.dist-info/METADATA:Requires-Dist: psycopg>=3; extra == "pg"`.
-fn list_extra_packages<'a>(lines: &'a str, package: &'a PythonPackage) -> impl Iterator<Item = String> + 'a {
-    lines.lines().filter_map(move |line| {
-        let (folder, rest) = line.split_once(".dist-info/METADATA:Requires-Dist:")?;
-        let (name, _) = folder.rsplit('/').next()?.rsplit_once('-')?;
-        let (needed, condition) = rest.split_once(';')?;
-        let extra = condition.trim().strip_prefix("extra")?.trim_matches([' ', '=', '"', '\'']);
-        let needed = needed.trim().split(|c: char| !c.is_ascii_alphanumeric() && !"._-".contains(c)).next()?;
-        (normalize_name(name) == package.name && package.extras.contains(&normalize_name(extra)))
-            .then(|| normalize_name(needed))
-    })
-}
-
-/// The name and the version of each installed package, from lines such as `zope_interface-7.2`.
-fn read_packages(fields: &FactFields) -> Vec<(String, String)> {
-    let lines = fields.text("packages").unwrap_or_default();
-    let read = |line: &str| line.rsplit_once('-').map(|(name, version)| (normalize_name(name), version.to_owned()));
-    lines.lines().filter_map(read).collect()
 }

@@ -10,62 +10,29 @@ use crate::resource::*;
 
 const PGP_KEY: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 const RSA_KEY: &str = "-----BEGIN PUBLIC KEY-----";
-/// The simulated answer about a key that was downloaded.
-const FINGERPRINTS: &str = "fingerprints";
 
 #[derive(Debug)]
 pub enum RepositoryKey {
     Text(String),
     /// The control machine downloads the key when it is needed.
-    Address(Arc<ControlDownload>),
+    Address(String),
+}
+
+impl AttributeValue for RepositoryKey {
+    fn read(given: &GivenAttribute<'_>) -> Result<RepositoryKey, Problem> {
+        let key = given.text()?.trim_end().to_owned();
+        if key.starts_with("https://") || key.starts_with("http://") {
+            return web_source::check_url(given.from, given.key, key).map(RepositoryKey::Address);
+        }
+        if !key.contains(PGP_KEY) && !key.contains(RSA_KEY) {
+            let expected = "expected its address, the text of an armored PGP public key, or an RSA key for apk";
+            return Err(given.problem("is not a public key").expected(expected));
+        }
+        Ok(RepositoryKey::Text(key + "\n"))
+    }
 }
 
 impl RepositoryKey {
-    /// Reads `key` and `fingerprint`.
-    ///
-    /// # Errors
-    /// It is no key, or has no or another fingerprint.
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<Option<RepositoryKey>, Problem> {
-        let fingerprints = read_fingerprints(from)?;
-        let Some(key) = from.text("key")?.map(|key| key.trim_end().to_owned()) else {
-            return match fingerprints.is_empty() {
-                true => Ok(None),
-                false => Err(from
-                    .attribute_problem("fingerprint", "is set without `key`")
-                    .expected("expected both, or none")),
-            };
-        };
-        if key.starts_with("https://") || key.starts_with("http://") {
-            if fingerprints.is_empty() {
-                return Err(from.attribute_problem("key", "is an address, but `fingerprint` is missing").expected(
-                    "expected the fingerprint that the owner of the repository publishes: all 40 digits, as `gpg --show-keys` prints them",
-                ));
-            }
-            let url = web_source::check_url(from, "key", key)?;
-            return Ok(Some(RepositoryKey::Address(Arc::new(ControlDownload {
-                url,
-                headers: Vec::new(),
-                sha256: None,
-                fingerprints,
-            }))));
-        }
-        if !key.contains(PGP_KEY) && !key.contains(RSA_KEY) {
-            return Err(from
-                .attribute_problem("key", "is not a public key")
-                .expected("expected its address, the text of an armored PGP public key, or an RSA key for apk"));
-        }
-        if !fingerprints.is_empty() {
-            let keys = PublicKeys::read(key.as_bytes());
-            let keys = keys.map_err(|words| from.attribute_problem("key", &format!("cannot be read: {words}")))?;
-            if !keys.have(&fingerprints) {
-                return Err(from
-                    .attribute_problem("key", &format!("has the fingerprint {}", keys.fingerprints.join(", ")))
-                    .expected(format!("expected {}", fingerprints.join(", "))));
-            }
-        }
-        Ok(Some(RepositoryKey::Text(key + "\n")))
-    }
-
     pub fn is_pgp(&self) -> bool {
         !matches!(self, RepositoryKey::Text(text) if !text.contains(PGP_KEY))
     }
@@ -75,14 +42,37 @@ impl RepositoryKey {
     }
 }
 
-fn read_fingerprints(from: &ResourceAttributes<'_>) -> Result<Vec<String>, Problem> {
-    let read = |text: String| {
-        openpgp_key::parse_fingerprint(&text).ok_or_else(|| {
-            from.attribute_problem("fingerprint", &format!("is `{}`", text.escape_debug()))
-                .expected("expected a full fingerprint: 40 hexadecimal digits, with or without spaces")
-        })
-    };
-    from.list("fingerprint")?.unwrap_or_default().into_iter().map(read).collect()
+pub fn read_fingerprints(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
+    let expected = "expected a full fingerprint: 40 hexadecimal digits, with or without spaces";
+    let refuse = |text: &str| given.problem(&format!("is `{}`", text.escape_debug())).expected(expected);
+    given.list()?.iter().map(|text| openpgp_key::parse_fingerprint(text).ok_or_else(|| refuse(text))).collect()
+}
+
+/// Checks that `key` and `fingerprint` agree.
+pub fn check_fingerprints(
+    from: &ResourceAttributes<'_>,
+    key: Option<&RepositoryKey>,
+    fingerprints: &[String],
+) -> Result<(), Problem> {
+    let refuse_key = |fault: &str| from.attribute_problem("key", fault);
+    match (key, fingerprints) {
+        (None, [_, ..]) => {
+            Err(from.attribute_problem("fingerprint", "is set without `key`").expected("expected both, or none"))
+        }
+        (Some(RepositoryKey::Address(_)), []) => Err(refuse_key("is an address, but `fingerprint` is missing").expected(
+            "expected the fingerprint that the owner of the repository publishes: all 40 digits, as `gpg --show-keys` prints them",
+        )),
+        (Some(RepositoryKey::Text(text)), [_, ..]) => {
+            let keys = PublicKeys::read(text.as_bytes()).map_err(|why| refuse_key(&format!("cannot be read: {why}")))?;
+            if keys.have(fingerprints) {
+                return Ok(());
+            }
+
+            let problem = refuse_key(&format!("has the fingerprint {}", keys.fingerprints.join(", ")));
+            Err(problem.expected(format!("expected {}", fingerprints.join(", "))))
+        }
+        _ => Ok(()),
+    }
 }
 
 /// The file of a key that the control machine downloads. It is compared by its fingerprints.
@@ -93,21 +83,21 @@ struct DownloadedKey {
 }
 
 /// Builds the file of a key at an address.
-///
-/// # Errors
-/// An attribute of the repository is not valid.
 pub fn build_downloaded_key(
     from: &ResourceAttributes<'_>,
     path: &str,
-    source: &Arc<ControlDownload>,
-) -> Result<Arc<dyn Resource>, Problem> {
+    url: &str,
+    fingerprints: &[String],
+) -> BuiltResource {
+    let (url, fingerprints) = (url.to_owned(), fingerprints.to_vec());
+    let source = Arc::new(ControlDownload { url, headers: Vec::new(), sha256: None, fingerprints });
     let file = FileResource {
-        content: Some(FileContent::Download(Arc::clone(source))),
+        content: Some(FileContent::Download(Arc::clone(&source))),
         sha256: Some(String::new()),
         shown: false,
         ..FileResource::new("file", from.common(path)?, path.to_owned(), DesiredAccess::root(0o644))
     };
-    Ok(Arc::new(DownloadedKey { file, source: Arc::clone(source) }))
+    Ok(Arc::new(DownloadedKey { file, source }))
 }
 
 impl Resource for DownloadedKey {
@@ -118,28 +108,25 @@ impl Resource for DownloadedKey {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("path", &self.file.path);
-        wanted.set("url", &self.source.url);
-        wanted.set("fingerprint", self.source.fingerprints.join(", "));
-        wanted
+        let fingerprints = self.format_fingerprints();
+        PlainValue::from_texts([("path", self.name()), ("url", &self.source.url), ("fingerprint", &fingerprints)])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let unknown = |words: String| path::unknown_state_problem(self, &words);
-        let found = PathState::read(facts, &self.request()).map_err(unknown)?;
-        let there = PublicKeys::read(found.content.as_deref().unwrap_or_default()).ok();
-        let simulated = facts.known_fields(&self.request()).ok().and_then(|fields| fields.text(FINGERPRINTS));
-        let is_same = there.as_ref().is_some_and(|keys| keys.have(&self.source.fingerprints))
-            || simulated == Some(self.source.fingerprints.join(", "));
+        let found = facts.require::<PathState>(self, &self.request())?;
+        let found_keys = PublicKeys::read(found.content.as_deref().unwrap_or_default()).ok();
+        let is_simulated = found.fingerprints == Some(self.format_fingerprints());
+        let is_same = is_simulated || found_keys.as_ref().is_some_and(|keys| keys.have(&self.source.fingerprints));
+
         let sha256 = if is_same { found.sha256.clone() } else { Some(String::new()) };
         let mut changes = FileResource { sha256, ..self.file.clone() }.compare_found(&found, facts, effects, force)?;
-        for content in changes.iter_mut().flat_map(|change| &mut change.diff.attributes) {
-            if content.name == "content" {
-                content.name = "fingerprint".to_owned();
-                // A repository shows only the attributes that have a value before.
-                content.before = Some(there.as_ref().map_or("none".to_owned(), |keys| keys.fingerprints.join(", ")));
-                content.after = Some(format!("{} from {}", self.source.fingerprints.join(", "), self.source.url));
+
+        // A repository shows only the attributes that have a value before.
+        let before = found_keys.map_or("none".to_owned(), |keys| keys.fingerprints.join(", "));
+        let after = format!("{} from {}", self.format_fingerprints(), self.source.url);
+        for attribute in changes.iter_mut().flat_map(|change| &mut change.diff.attributes) {
+            if attribute.name == "content" {
+                *attribute = AttributeDiff::new("fingerprint", Some(&before), Some(&after));
             }
         }
         Ok(changes)
@@ -151,13 +138,15 @@ impl Resource for DownloadedKey {
 
     fn simulate(&self, facts: &mut Facts) {
         self.file.simulate(facts);
-        path::simulate_path(facts, &self.file.path, &self.request(), |fields| {
-            fields.set(FINGERPRINTS, self.source.fingerprints.join(", "));
-        });
+        path::simulate_state(facts, &self.request(), |state| state.fingerprints = Some(self.format_fingerprints()));
     }
 }
 
 impl DownloadedKey {
+    fn format_fingerprints(&self) -> String {
+        self.source.fingerprints.join(", ")
+    }
+
     fn request(&self) -> FactRequest {
         path::request_path(&self.file.path, ContentDetail::Content)
     }

@@ -1,60 +1,77 @@
 //! The attributes of a `repository`.
 
-use super::repository_key::RepositoryKey;
-use crate::resource::attributes::ResourceAttributes;
-use suil_base::core::Problem;
+use super::repository_key::{RepositoryKey, read_fingerprints};
+use crate::resource::*;
 
-/// The attributes in the format of the files.
+#[derive(Attributes)]
 pub struct RepositorySettings {
+    /// `absent` removes the repository and its key.
+    pub ensure: Ensure,
+    /// The repository's addresses.
+    #[attribute(required_when = "without `metalink` or `mirrorlist`", read = read_words)]
     pub uris: Vec<String>,
+    /// For apt: the suites, such as `bookworm`.
+    #[attribute(read = read_words)]
     pub suites: Vec<String>,
+    /// For apt: the components, such as `main`.
+    #[attribute(read = read_words)]
     pub components: Vec<String>,
+    /// For apt: `deb`, `deb-src` or both.
+    #[attribute(default = TYPE, read = read_types)]
     pub types: Vec<String>,
+    /// For apt: the architectures, such as `amd64`.
+    #[attribute(read = read_words)]
     pub architectures: Vec<String>,
+    /// The public signing key, as its URL or its ASCII-armored text.
     pub key: Option<RepositoryKey>,
-    /// The name of the key's file: apk looks for the name in the signature.
+    /// The key's full fingerprint.
+    #[attribute(name = "fingerprint", required_when = "if `key` is a URL", read = read_fingerprints)]
+    pub fingerprints: Vec<String>,
+    /// For apk: the file name of the key.
+    #[attribute(read = read_key_name)]
     pub key_name: Option<String>,
+    /// `yes` accepts unsigned packages.
     pub trusted: bool,
-    pub enabled: bool,
+    /// For dnf and zypper: the name to display.
+    #[attribute(read = GivenAttribute::line)]
     pub description: Option<String>,
+    /// For dnf and zypper: the address of a metalink file.
+    #[attribute(read = GivenAttribute::line)]
     pub metalink: Option<String>,
+    /// For dnf and zypper: the address of a list of mirrors.
+    #[attribute(read = GivenAttribute::line)]
     pub mirrorlist: Option<String>,
+    /// `no` keeps the repository, but disables it.
+    #[attribute(default = "yes")]
+    pub enabled: bool,
+}
+
+const TYPE: &str = "deb";
+
+fn read_words(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
+    let words = given.list()?;
+    if let Some(word) = words.iter().find(|word| word.is_empty() || word.contains(char::is_whitespace)) {
+        let problem = given.problem(&format!("contains `{}`", word.escape_debug()));
+        return Err(problem.expected("expected words without spaces"));
+    }
+    Ok(words)
+}
+
+fn read_types(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
+    read_words(given).map(|types| if types.is_empty() { vec![TYPE.to_owned()] } else { types })
+}
+
+/// apk looks for the name in the signature.
+fn read_key_name(given: &GivenAttribute<'_>) -> Result<String, Problem> {
+    let name = given.line()?;
+    if name.starts_with(['.', '-']) || !name.chars().all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c)) {
+        let expected = "expected the name of a file, such as `packages@example.com-1a2b3c.rsa.pub`";
+        return Err(given.problem("is not valid").expected(expected));
+    }
+    Ok(name)
 }
 
 impl RepositorySettings {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<RepositorySettings, Problem> {
-        let words = |key: &str| {
-            let list = from.list(key)?.unwrap_or_default();
-            match list.iter().find(|word| word.is_empty() || word.contains(char::is_whitespace)) {
-                Some(bad) => Err(from
-                    .attribute_problem(key, &format!("contains `{}`", bad.escape_debug()))
-                    .expected("expected words without spaces")),
-                None => Ok(list),
-            }
-        };
-        let key_name = from.line("key_name")?;
-        let good = |c: char| c.is_ascii_alphanumeric() || "._-@".contains(c);
-        if key_name.as_ref().is_some_and(|name| name.starts_with(['.', '-']) || !name.chars().all(good)) {
-            return Err(from
-                .attribute_problem("key_name", "is not valid")
-                .expected("expected the name of a file, such as `packages@example.com-1a2b3c.rsa.pub`"));
-        }
-        Ok(RepositorySettings {
-            uris: words("uris")?,
-            suites: words("suites")?,
-            components: words("components")?,
-            types: Some(words("types")?).filter(|types| !types.is_empty()).unwrap_or_else(|| vec!["deb".to_owned()]),
-            architectures: words("architectures")?,
-            key: RepositoryKey::read(from)?,
-            key_name,
-            trusted: from.boolean("trusted")?.unwrap_or(false),
-            enabled: from.boolean("enabled")?.unwrap_or(true),
-            description: from.line("description")?,
-            metalink: from.line("metalink")?,
-            mirrorlist: from.line("mirrorlist")?,
-        })
-    }
-
     /// The lack of a tool that needs a PGP key.
     pub fn find_key_lack(&self) -> Option<RepositoryLack> {
         let is_other = self.key.as_ref().is_some_and(|key| !key.is_pgp());

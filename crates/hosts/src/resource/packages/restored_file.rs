@@ -34,7 +34,7 @@ impl Resource for RestoredFile {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("source", PlainValue::from(&self.copy))])
+        PlainValue::from_texts([("path", self.name()), ("source", &self.copy)])
     }
 
     fn is_wanted(&self) -> bool {
@@ -43,8 +43,7 @@ impl Resource for RestoredFile {
 
     fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let path = self.name();
-        let found =
-            PathState::read(facts, &request_digest(path)).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let found: PathState = facts.require(self, &request_digest(path))?;
         if found.kind != PathType::File || found.sha256.as_ref() == Some(&self.sha256) {
             return Ok(Vec::new());
         }
@@ -73,7 +72,6 @@ impl Resource for RestoredFile {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let request = request_digest(self.name());
-        path::simulate_path(facts, self.name(), &request, |fields| fields.set("sha256", self.sha256.as_str()));
+        path::simulate_state(facts, &request_digest(self.name()), |state| state.sha256 = Some(self.sha256.clone()));
     }
 }

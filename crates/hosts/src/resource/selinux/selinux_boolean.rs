@@ -1,33 +1,41 @@
 //! `selinux_boolean`: a switch of the SELinux policy, now and at every boot.
 
-use super::selinux_rule::{build_for_prune, check_name, expect_from_package, read_answer};
+use super::selinux_rule::{self, check_name, expect_from_package};
 use super::value_history::ValueHistory;
 use crate::common_methods;
-use crate::resource::AttributeType::Flag;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_boolean",
     purpose: "Sets an SELinux boolean, immediately and permanently.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the boolean's name" },
-    attributes: ATTRIBUTES,
+    attributes: BooleanAttributes::TABLE,
     build,
     join: None,
-    facts: &[("selinux_boolean", &["state=absent", "state=present now saved"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
-    removal: Some(RemovalRule {
-        creation: Creation::Stated,
-        turn: RemovalTurn::Kernel,
-        build: |id| build_for_prune(id, KIND.name, |common| Arc::new(SelinuxBooleanResource { common, value: None })),
-        guard: RemovalGuard::Never,
-    }),
+    removal: Some(selinux_rule::restore_with(build_removal, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[Flag.named("value", "whether the boolean is on").defaults_to("yes")];
+#[derive(Attributes)]
+struct BooleanAttributes {
+    /// Whether the boolean is on.
+    #[attribute(default = "yes")]
+    value: bool,
+}
+
+#[derive(Fields)]
+enum BooleanFact {
+    /// Each value is `on`, `off`, or empty if it is not set.
+    #[field(state = "present")]
+    Present { now: String, saved: String },
+    #[field(state = "absent")]
+    NoSelinux,
+}
 
 /// Parts of the names of booleans that a login may need, such as `use_nfs_home_dirs`.
 const LOGIN_WORDS: [&str; 3] = ["ssh", "login", "home_dirs"];
@@ -41,8 +49,13 @@ struct SelinuxBooleanResource {
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     check_name(from, from.name)?;
-    let value = Some(from.boolean("value")?.unwrap_or(true));
+    let value = Some(BooleanAttributes::read(from)?.value);
     Ok(Arc::new(SelinuxBooleanResource { common: from.common(from.name)?, value }))
+}
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let common = CommonAttributes::without_declaration(KIND.name, id.name());
+    Ok(Arc::new(SelinuxBooleanResource { common, value: None }))
 }
 
 fn format_value(value: bool) -> &'static str {
@@ -61,51 +74,51 @@ impl Resource for SelinuxBooleanResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let Some(fields) = read_answer(self, facts, &self.request())? else { return Ok(Vec::new()) };
-        let [now, saved] = ["now", "saved"].map(|key| fields.text(key).unwrap_or_default());
+        let BooleanFact::Present { now, saved } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
         let history = ValueHistory::read(&self.id(), facts);
         let original = history.find_original(&saved).filter(|original| *original != saved && !now.is_empty());
         let Some(wanted) = self.value.map(format_value).or(original) else { return Ok(Vec::new()) };
+
         let mut diff = ResourceDiff::default();
         for (name, found) in [("now", &now), ("saved", &saved)].into_iter().filter(|(_, found)| *found != wanted) {
-            diff = diff.attribute(name, (!found.is_empty()).then(|| found.clone()), Some(wanted.to_owned()));
+            diff.add(name, non_empty(found), Some(wanted));
         }
         if diff.attributes.is_empty() {
             return Ok(Vec::new());
         }
+
         let before = if saved.is_empty() { &now } else { &saved };
-        let recorded = match self.value {
+        let mut change = match self.value {
             None => history.record_removal(),
             // The value is that of the policy or of another person, or a package brings the boolean.
             Some(_) if before == wanted || before.is_empty() => ResourceChange::default(),
             Some(_) => history.record_change(before, wanted),
         };
-        let guards_access = !now.is_empty() && LOGIN_WORDS.iter().any(|word| self.name().contains(word));
-        let set = |value: &str| OperationAction::call("selinux_boolean_set", [self.name(), value]);
-        Ok(vec![ResourceChange {
-            title: format!("turn the SELinux boolean {} {wanted}", self.name()),
-            diff,
-            action: set(wanted),
-            guards_access,
-            undo: if now.is_empty() {
-                Undo::never("a package brings the boolean")
-            } else {
-                Undo::runs(set(before).to_script())
-            },
-            judged_then: now.is_empty().then(|| expect_from_package(self, "such boolean", effects)).transpose()?,
-            ..recorded
-        }])
+        change.title = format!("turn the SELinux boolean {} {wanted}", self.name());
+        change.action = self.build_action(wanted);
+
+        if now.is_empty() {
+            change.judged_then = Some(expect_from_package(self, "such boolean", effects)?);
+            change.undo = Undo::never("a package brings the boolean");
+        } else {
+            change.guards_access = LOGIN_WORDS.iter().any(|word| self.name().contains(word));
+            change.undo = Undo::runs(self.build_action(before).to_script());
+        }
+        Ok(vec![ResourceChange { diff, ..change }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
         let value = self.value.map(format_value).unwrap_or_default();
-        let fields = FactFields::from_pairs([("state", "present"), ("now", value), ("saved", value)]);
-        facts.insert(self.request(), FactAnswer::Known(fields));
+        facts.put(&self.request(), &BooleanFact::Present { now: value.to_owned(), saved: value.to_owned() });
     }
 }
 
 impl SelinuxBooleanResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new(KIND.name, [self.name()])
+        FactRequest::typed::<BooleanFact>(KIND.name, [self.name()])
+    }
+
+    fn build_action(&self, value: &str) -> OperationAction {
+        OperationAction::call("selinux_boolean_set", [self.name(), value])
     }
 }

@@ -1,42 +1,57 @@
 //! `selinux_port`: the SELinux type of a port, which decides about the programs that may listen there.
 
-use super::selinux_rule::{FoundRule, RuleSubject, WantedRule, add_tools, build_for_prune, compare_rule, read_answer};
+use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use crate::common_methods;
-use crate::resource::AttributeType::{Text, Texts};
-use crate::resource::files::path::add_place;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_port",
     purpose: "Labels a port, so that SELinux lets a service listen on it.",
     naming: ResourceNaming { placeholder: "PORT", meaning: "the port's number" },
-    attributes: ATTRIBUTES,
+    attributes: PortAttributes::TABLE,
     build,
     join: None,
-    facts: &[("selinux_port", &["state=absent", "state=present wanted saved effective semanage sshd"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
-    removal: Some(RemovalRule {
-        creation: Creation::Stated,
-        turn: RemovalTurn::Kernel,
-        build: |id| {
-            build_for_prune(id, KIND.name, |common| {
-                Arc::new(SelinuxPortResource { common, rule: WantedRule::Original })
-            })
-        },
-        guard: RemovalGuard::Refusal("sshd needs it"),
-    }),
+    removal: Some(selinux_rule::restore_with(build_removal, RemovalGuard::Refusal("sshd needs it"))),
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("type", "the port's SELinux type, such as `http_port_t`").required(),
-    Text.named("protocol", "the port's protocol").one_of(&["tcp", "udp"]),
-    Texts.named("instead", "other types; if the port has one of them, suil leaves it alone"),
-    Attribute::ensure("`absent` removes the local rule"),
-];
+#[derive(Attributes)]
+struct PortAttributes {
+    /// The port's SELinux type, such as `http_port_t`.
+    #[attribute(required, read = read_type)]
+    r#type: Option<String>,
+    /// The port's protocol.
+    protocol: Protocol,
+    /// Other types; if the port has one of them, suil leaves it alone.
+    #[attribute(read = read_types)]
+    instead: Vec<String>,
+    /// `absent` removes the local rule.
+    ensure: Ensure,
+}
+
+#[derive(Clone, Copy, Choice)]
+enum Protocol {
+    Tcp,
+    Udp,
+}
+
+#[derive(Fields)]
+enum PortFact {
+    #[field(state = "present")]
+    Present {
+        #[field(flatten)]
+        rule: FoundRule,
+        /// True if sshd would lose the port.
+        sshd: bool,
+    },
+    #[field(state = "absent")]
+    NoSelinux,
+}
 
 /// Its name is `PORT/PROTOCOL`.
 #[derive(Debug)]
@@ -49,11 +64,15 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let Ok(port) = from.name.parse::<std::num::NonZeroU16>() else {
         return Err(from.problem("this is not a valid port").expected("expected a number from 1 to 65535"));
     };
-    let protocol = from.choice("protocol")?;
-    Ok(Arc::new(SelinuxPortResource {
-        common: from.common(format!("{port}/{protocol}"))?,
-        rule: WantedRule::read(from)?,
-    }))
+
+    let PortAttributes { r#type, protocol, instead, ensure } = Attributes::read(from)?;
+    let common = from.common(format!("{port}/{}", protocol.word()))?;
+    Ok(Arc::new(SelinuxPortResource { common, rule: WantedRule::new(from, ensure, r#type, instead)? }))
+}
+
+fn build_removal(id: &ResourceId) -> BuiltResource {
+    let common = CommonAttributes::without_declaration(KIND.name, id.name());
+    Ok(Arc::new(SelinuxPortResource { common, rule: WantedRule::Original }))
 }
 
 impl Resource for SelinuxPortResource {
@@ -68,29 +87,26 @@ impl Resource for SelinuxPortResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let Some(fields) = read_answer(self, facts, &self.request())? else { return Ok(Vec::new()) };
-        let found = FoundRule::read(fields);
-        let is_covered = self.rule.accepts(&found, &found.effective);
-        let Some(change) = compare_rule(self, &found, is_covered, facts, effects)? else { return Ok(Vec::new()) };
+        let PortFact::Present { rule, sshd } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
+        let is_covered = self.rule.accepts(&rule, &rule.effective);
+        let Some(change) = compare_rule(self, &self.rule, &rule, is_covered, facts, effects)? else {
+            return Ok(Vec::new());
+        };
+
         // sshd would keep the port until its next start. After a change of its files, the operation asks it again.
-        if fields.bytes("sshd") == Some(b"yes") && !effects.changed.iter().any(|id| id.name().starts_with("/etc/ssh/"))
-        {
-            let what = format!("selinux_port `{}`: sshd could not listen on this port any more", self.name());
-            return Err(add_place(self, Problem::new(what)).help("remove the port from the settings of sshd first"));
+        if sshd && !effects.changed.iter().any(|id| id.name().starts_with("/etc/ssh/")) {
+            let problem = self.problem("sshd could not listen on this port any more");
+            return Err(problem.help("remove the port from the settings of sshd first"));
         }
-        add_tools(self, change, &found, facts, effects)
+        add_tools(self, change, &rule, facts, effects)
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        self.rule.simulate(facts, self.request(), &[]);
+        facts.put(&self.request(), &PortFact::Present { rule: self.rule.simulate(), sshd: false });
     }
 }
 
 impl RuleSubject for SelinuxPortResource {
-    fn wanted_rule(&self) -> &WantedRule {
-        &self.rule
-    }
-
     fn describe(&self) -> String {
         format!("the port {}", self.name())
     }
@@ -102,6 +118,6 @@ impl RuleSubject for SelinuxPortResource {
 
 impl SelinuxPortResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new(KIND.name, [self.name(), self.rule.type_name()])
+        FactRequest::typed::<PortFact>(KIND.name, [self.name(), self.rule.type_name()])
     }
 }

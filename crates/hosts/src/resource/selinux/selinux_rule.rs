@@ -1,24 +1,15 @@
 //! The shared parts of the kinds for SELinux: their facts, and the rules that give a type to a port or a folder.
 
 use super::value_history::ValueHistory;
-use crate::resource::files::path::{add_place, unknown_state_problem};
 use crate::resource::packages::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
 use crate::resource::*;
 
 /// The package with `semanage` on Debian, EL and openSUSE.
 const TOOLS_PACKAGE: &str = "policycoreutils-python-utils";
 
-/// Returns the answer to `request`; `None` if the node has no SELinux.
-///
-/// # Errors
-/// The answer is unknown.
-pub(super) fn read_answer<'a>(
-    resource: &dyn Resource,
-    facts: &'a Facts,
-    request: &FactRequest,
-) -> Result<Option<&'a FactFields>, Problem> {
-    let fields = facts.known_fields(request).map_err(|words| unknown_state_problem(resource, &words))?;
-    Ok((fields.bytes("state") != Some(b"absent")).then_some(fields))
+/// The rule of a kind whose removal restores the value from before suil's change.
+pub(super) const fn restore_with(build: fn(&ResourceId) -> BuiltResource, guard: RemovalGuard) -> RemovalRule {
+    RemovalRule { creation: Creation::Stated, turn: RemovalTurn::Kernel, build, guard }
 }
 
 /// Checks the name of a type or a boolean.
@@ -30,6 +21,17 @@ pub(super) fn check_name(from: &ResourceAttributes<'_>, name: &str) -> Result<()
     }
     let what = format!("`{}` is not a valid name in a policy", name.escape_debug());
     Err(from.problem(&what).expected("expected letters, digits and `_.-`"))
+}
+
+pub(super) fn read_type(given: &GivenAttribute<'_>) -> Result<String, Problem> {
+    let name = given.text()?;
+    check_name(given.from, &name).map(|()| name)
+}
+
+pub(super) fn read_types(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
+    let names = given.list()?;
+    names.iter().try_for_each(|name| check_name(given.from, name))?;
+    Ok(names)
 }
 
 /// Returns the note for a type or a boolean that the policy lacks.
@@ -44,20 +46,9 @@ pub(super) fn expect_from_package(
     if effects.any_new_package_but(TOOLS_PACKAGE) {
         return Ok(ChangeNote::Precondition(format!("the policy has no {what} yet; an earlier package must bring it")));
     }
-    let what = format!("{} `{}`: the policy of the node has no {what}", resource.kind(), resource.name());
-    Err(add_place(resource, Problem::new(what))
-        .help("correct the name, or declare the package with that part of the policy before this resource"))
-}
 
-/// Builds the removal of an entry of the node's list, which no attributes can describe.
-pub(super) fn build_for_prune(
-    id: &ResourceId,
-    kind: &'static str,
-    build: impl FnOnce(CommonAttributes) -> Arc<dyn Resource>,
-) -> BuiltResource {
-    let values = PlainValue::map();
-    let from = ResourceAttributes::new(kind, id.name(), &values, None);
-    Ok(build(from.common(id.name())?))
+    let problem = resource.problem(&format!("the policy of the node has no {what}"));
+    Err(problem.help("correct the name, or declare the package with that part of the policy before this resource"))
 }
 
 /// The desired state of a port or a folder.
@@ -74,6 +65,7 @@ pub(super) enum WantedRule {
 }
 
 /// The facts about the rule of a port or a folder.
+#[derive(Fields)]
 pub(super) struct FoundRule {
     /// The policy's own name of the wanted type, which may be an alias; empty if the policy lacks it.
     pub wanted: String,
@@ -81,21 +73,12 @@ pub(super) struct FoundRule {
     pub saved: String,
     /// The type that all rules together give it.
     pub effective: String,
+    #[field(name = "semanage")]
     has_semanage: bool,
-}
-
-impl FoundRule {
-    pub fn read(fields: &FactFields) -> FoundRule {
-        let [wanted, saved, effective] =
-            ["wanted", "saved", "effective"].map(|key| fields.text(key).unwrap_or_default());
-        FoundRule { wanted, saved, effective, has_semanage: fields.bytes("semanage") != Some(b"no") }
-    }
 }
 
 /// A port or a folder that can have a rule.
 pub(super) trait RuleSubject: Resource {
-    fn wanted_rule(&self) -> &WantedRule;
-
     /// The subject in a title, such as `the port 2222/tcp`.
     fn describe(&self) -> String;
 
@@ -104,14 +87,16 @@ pub(super) trait RuleSubject: Resource {
 }
 
 impl WantedRule {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<WantedRule, Problem> {
-        let instead = from.list("instead")?.unwrap_or_default();
-        instead.iter().chain(&from.text("type")?).try_for_each(|name| check_name(from, name))?;
-        Ok(if from.present()? {
-            WantedRule::Type { name: from.required("type")?, instead }
-        } else {
-            WantedRule::Absent
-        })
+    pub fn new(
+        from: &ResourceAttributes<'_>,
+        ensure: Ensure,
+        name: Option<String>,
+        instead: Vec<String>,
+    ) -> Result<WantedRule, Problem> {
+        if ensure.is_absent() {
+            return Ok(WantedRule::Absent);
+        }
+        Ok(WantedRule::Type { name: name.ok_or_else(|| from.missing_problem("type"))?, instead })
     }
 
     /// The wanted type; empty if it has none.
@@ -126,20 +111,16 @@ impl WantedRule {
     }
 
     pub fn to_value(&self) -> PlainValue {
-        let WantedRule::Type { name, instead } = self else {
-            return PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
-        };
-        let mut wanted = PlainValue::from_iter([("ensure", PlainValue::from("present")), ("type", name.into())]);
-        if !instead.is_empty() {
-            wanted.set("instead", instead.iter().map(PlainValue::from).collect::<PlainValue>());
-        }
+        let WantedRule::Type { name, instead } = self else { return PlainValue::from_texts([("ensure", "absent")]) };
+        let mut wanted = PlainValue::from_texts([("ensure", "present"), ("type", name)]);
+        instead.add_to(&mut wanted, "instead");
         wanted
     }
 
-    /// Changes the answer to the one after a run. `keys` are the fields that have a type.
-    pub fn simulate(&self, facts: &mut Facts, request: FactRequest, keys: &[&str]) {
-        let types = ["wanted", "saved", "effective"].iter().chain(keys).map(|key| (*key, self.type_name()));
-        facts.insert(request, FactAnswer::Known(FactFields::from_pairs(types.chain([("state", "present")]))));
+    /// The facts after a run.
+    pub fn simulate(&self) -> FoundRule {
+        let name = self.type_name().to_owned();
+        FoundRule { wanted: name.clone(), saved: name.clone(), effective: name, has_semanage: true }
     }
 }
 
@@ -149,6 +130,7 @@ impl WantedRule {
 /// The policy lacks the type.
 pub(super) fn compare_rule(
     subject: &impl RuleSubject,
+    rule: &WantedRule,
     found: &FoundRule,
     is_covered: bool,
     facts: &Facts,
@@ -157,8 +139,9 @@ pub(super) fn compare_rule(
     if is_covered {
         return Ok(None);
     }
+
     let history = ValueHistory::read(&subject.id(), facts);
-    let new = match subject.wanted_rule() {
+    let new = match rule {
         WantedRule::Type { name, .. } if found.wanted.is_empty() => name,
         WantedRule::Type { .. } => &found.wanted,
         WantedRule::Absent => "",
@@ -171,13 +154,13 @@ pub(super) fn compare_rule(
         false if new.is_empty() => (OperationVerb::Remove, "remove", history.record_removal()),
         false => (OperationVerb::Change, "restore", history.record_removal()),
     };
+
     let is_unknown = subject.is_wanted() && found.wanted.is_empty();
     let before = if subject.is_wanted() { &found.effective } else { &found.saved };
-    let shown = |name: &str| (!name.is_empty()).then(|| name.to_owned());
     Ok(Some(ResourceChange {
         verb,
         title: format!("{word} the SELinux type of {}", subject.describe()),
-        diff: ResourceDiff::default().attribute("type", shown(before), shown(new)),
+        diff: ResourceDiff::of("type", non_empty(before), non_empty(new)),
         action: subject.build_action(new),
         undo: Undo::runs(subject.build_action(&found.saved).to_script()),
         judged_then: is_unknown.then(|| expect_from_package(subject, &format!("type `{new}`"), effects)).transpose()?,
@@ -201,16 +184,10 @@ pub(super) fn add_tools(
         return Ok(vec![change]);
     }
     let Some(tool) = PackageTool::for_family(&facts.family) else {
-        let what = format!("{} `{}`: the node has no semanage", subject.kind(), subject.name());
-        return Err(add_place(subject, Problem::new(what)).help("install it on the node"));
+        return Err(subject.problem("the node has no semanage").help("install it on the node"));
     };
-    let step = PackageStep {
-        action: PackageAction::Install,
-        allow: Vec::new(),
-        spec: TOOLS_PACKAGE.to_owned(),
-        title: Some(("install", TOOLS_PACKAGE.to_owned())),
-        was_dependency: false,
-    };
+
+    let step = PackageStep::new(PackageAction::Install, TOOLS_PACKAGE);
     let install = ResourceChange {
         // With another verb, the rule of a removal would leave the node's list already here.
         verb: if subject.is_wanted() { OperationVerb::Create } else { OperationVerb::Run },

@@ -17,11 +17,8 @@ pub(super) struct ValueHistory {
 impl ValueHistory {
     pub fn read(id: &ResourceId, facts: &Facts) -> ValueHistory {
         let start = format!("{id}: ");
-        let list = &NodeMemory::read(facts).managed;
-        let is_own = |entry: &&ResourceId| {
-            entry.kind() == ENTRY_KIND && entry.name().strip_prefix(&start).is_some_and(|rest| !rest.contains(':'))
-        };
-        let entries = list.iter().map(|(entry, _)| entry).filter(is_own).cloned().collect();
+        let is_own = |entry: &&ResourceId| entry.name().strip_prefix(&start).is_some_and(|rest| !rest.contains(':'));
+        let entries = NodeMemory::read(facts).managed.list_kind(ENTRY_KIND).filter(is_own).cloned().collect();
         ValueHistory { start, entries }
     }
 
@@ -54,8 +51,14 @@ mod tests {
     /// Returns the changes of a resource on a node with this saved value, whose list has this entry.
     fn compare(resource: &dyn Resource, saved: &str, entry: &str) -> Vec<ResourceChange> {
         let mut facts = Facts::default();
-        let fields =
-            [("state", "present"), ("wanted", "new_t"), ("now", saved), ("saved", saved), ("effective", saved)];
+        let fields = [
+            ("state", "present"),
+            ("wanted", "new_t"),
+            ("now", saved),
+            ("saved", saved),
+            ("effective", saved),
+            ("semanage", "yes"),
+        ];
         facts.insert(resource.requests().remove(0), FactAnswer::Known(FactFields::from_pairs(fields)));
         let list = format!("selinux_change\t{}: {entry}\tmade\n", resource.id());
         facts
