@@ -1,8 +1,8 @@
 //! `health_check`: something that must work after a run. It is never an operation.
 
-use super::probe::Probe;
+use super::exclusive_attributes::check_exclusive;
+use super::probe::{PortOrPath, Probe, ProbeAttributes};
 use crate::common_methods;
-use crate::resource::AttributeType::{Code, Flag, Number, Text};
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::shell;
@@ -11,7 +11,7 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "health_check",
     purpose: "Declares something that must work after a run.",
     naming: ResourceNaming::TITLE,
-    attributes: ATTRIBUTES,
+    attributes: HealthCheckAttributes::TABLE,
     build,
     join: None,
     facts: &[],
@@ -24,22 +24,31 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::PROBED_PORT,
-    Attribute::PROBED_PATH,
-    Text.named("url", "a URL that must answer a request from the node within five seconds"),
-    Code.named("run", "a shell command that must succeed within ten seconds"),
-    Number.named("status", "the HTTP status that `url` must return").if_omitted("below 400, or 401"),
-    Code.named("urls", "a script that prints one URL to check per line, optionally followed by an IP address")
-        .for_stock_modules(),
-    Code.named("probes", "a script that prints one subject per line, followed by a tab and its result")
-        .for_stock_modules(),
-    Text.named("timeout", "how long the check may take to pass after a change, up to `1h`")
-        .if_omitted("`60s` after a restart"),
-    Flag.named("automatic", "`yes` lets the check fail a run only if it passed before the run")
-        .defaults_to("no")
-        .for_stock_modules(),
-];
+#[derive(Attributes)]
+struct HealthCheckAttributes {
+    #[attribute(flatten)]
+    target: PortOrPath,
+    /// A URL that must answer a request from the node within five seconds.
+    url: Option<String>,
+    /// A shell command that must succeed within ten seconds.
+    #[attribute(shown_as = Code)]
+    run: Option<String>,
+    /// The HTTP status that `url` must return.
+    #[attribute(if_omitted = "below 400, or 401")]
+    status: Option<i64>,
+    /// A script that prints one URL to check per line, optionally followed by an IP address.
+    #[attribute(shown_as = Code, for_stock_modules)]
+    urls: Option<String>,
+    /// A script that prints one subject per line, followed by a tab and its result.
+    #[attribute(shown_as = Code, for_stock_modules)]
+    probes: Option<String>,
+    /// How long the check may take to pass after a change, up to `1h`.
+    #[attribute(if_omitted = "`60s` after a restart")]
+    timeout: Option<Duration>,
+    /// `yes` lets the check fail a run only if it passed before the run.
+    #[attribute(for_stock_modules)]
+    automatic: bool,
+}
 
 /// The question that a health check asks.
 #[derive(Clone, Debug)]
@@ -68,30 +77,22 @@ struct HealthCheckResource {
     settings: HealthSettings,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let mut scripts = ["urls", "probes"].into_iter().filter(|key| from.value(key).is_some());
-    let script_key = scripts.next();
-    let other = scripts.chain(Probe::KEYS).chain(["status"]).find(|key| from.value(key).is_some());
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let HealthCheckAttributes { target, url, run, status, urls, probes, timeout, automatic } = Attributes::read(from)?;
+    let condition = ProbeAttributes { target, url, run, status };
+    let given = [urls.is_some().then_some("urls"), probes.is_some().then_some("probes"), condition.find_given()];
+    check_exclusive(from, &given)?;
 
-    let probe = match (script_key, other) {
-        (Some(script_key), Some(key)) => {
-            return Err(from
-                .problem(&format!("it has both `{script_key}` and `{key}`"))
-                .about_attribute(script_key)
-                .about_attribute(key)
-                .expected("expected one of the two"));
-        }
-        (Some("urls"), None) => HealthProbe::Urls(from.text("urls")?.unwrap_or_default()),
-        (Some(key), None) => HealthProbe::Probes(from.text(key)?.unwrap_or_default()),
-        (None, _) => HealthProbe::One(Probe::read(from)?),
+    let probe = match (urls, probes) {
+        (Some(script), _) => HealthProbe::Urls(script),
+        (_, Some(script)) => HealthProbe::Probes(script),
+        (None, None) => HealthProbe::One(condition.into_probe(from)?),
     };
-
-    let timeout = from.duration("timeout")?;
     if timeout > Some(LONGEST_TIMEOUT) {
         return Err(from.problem("`timeout` is too long").expected("expected up to `1h`"));
     }
 
-    let settings = HealthSettings { probe, timeout, is_automatic: from.boolean("automatic")?.unwrap_or(false) };
+    let settings = HealthSettings { probe, timeout, is_automatic: automatic };
     Ok(Arc::new(HealthCheckResource { common: from.common(from.name)?, settings }))
 }
 
@@ -147,9 +148,7 @@ impl Resource for HealthCheckResource {
 
     fn wanted(&self) -> PlainValue {
         match &self.settings.probe {
-            HealthProbe::One(Probe::Url { url, status: None }) => {
-                PlainValue::from_iter([("url", PlainValue::from(url))])
-            }
+            HealthProbe::One(Probe::Url { url, status: None }) => PlainValue::from_texts([("url", url.as_str())]),
             HealthProbe::One(probe) => [probe.describe()].into_iter().map(|(key, value)| (key, value.into())).collect(),
             HealthProbe::Urls(_) | HealthProbe::Probes(_) => PlainValue::map(),
         }

@@ -1,8 +1,8 @@
 //! `in_force`: the values that a program really uses, read from the node in each plan and after each run.
 
 use super::command_settings::ScriptGuard;
+use super::exclusive_attributes::check_exclusive;
 use crate::common_methods;
-use crate::resource::AttributeType::{Code, Flag, Ids, Pairs, Text};
 use crate::resource::files::path::add_place;
 use crate::resource::*;
 use suil_base::core::{ProblemSubject, problem::ProblemKind, shell};
@@ -11,10 +11,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "in_force",
     purpose: "Verifies that a program really uses the values that you configured.",
     naming: ResourceNaming::TITLE,
-    attributes: ATTRIBUTES,
+    attributes: InForceAttributes::TABLE,
     build,
     join: None,
-    facts: &[("in_force", &["status stdout stderr"])],
+    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,
@@ -24,26 +24,53 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Code.named(
-        "read",
-        "a read-only script that prints one setting per line: its name, its value and optionally where it is set, \
-         separated by tabs",
-    )
-    .required(),
-    Pairs.named("values", "the expected value for each name; the scripts get them in `$values`"),
-    Code.named(
-        "repair",
-        "a script, such as a reload, that runs if values differ and `read` does not say where they are set",
-    ),
-    Flag.named("guards_access", "`yes` tests a new login after `repair`").defaults_to("no").for_stock_modules(),
-    Code.named("undo", "a shell command that takes `repair` back"),
-    Text.named("warning", "a text to show as a warning if a value differs, instead of failing"),
-    Ids.named("blocks", "resources that must not change while a value differs"),
-    Text.named("consent", "with `blocks`: the name for `--take-over`, with which the user accepts the difference")
-        .for_stock_modules(),
-    Text.named("help", "advice to add to the message about a difference"),
-];
+#[derive(Debug, Attributes)]
+struct InForceAttributes {
+    /// A read-only script that prints one setting per line: its name, its value and optionally where it is set, separated by tabs.
+    #[attribute(shown_as = Code)]
+    read: String,
+    /// The expected value for each name; the scripts get them in `$values`.
+    values: Option<ExpectedValues>,
+    /// A script, such as a reload, that runs if values differ and `read` does not say where they are set.
+    #[attribute(shown_as = Code)]
+    repair: Option<String>,
+    /// `yes` tests a new login after `repair`.
+    #[attribute(for_stock_modules)]
+    guards_access: bool,
+    /// A shell command that takes `repair` back.
+    #[attribute(shown_as = Code)]
+    undo: Option<String>,
+    /// A text to show as a warning if a value differs, instead of failing.
+    #[attribute(read = GivenAttribute::line)]
+    warning: Option<String>,
+    /// Resources that must not change while a value differs.
+    blocks: Option<Vec<ResourceId>>,
+    /// With `blocks`: the name for `--take-over`, with which the user accepts the difference.
+    #[attribute(read = GivenAttribute::line, for_stock_modules)]
+    consent: Option<String>,
+    /// Advice to add to the message about a difference.
+    #[attribute(read = GivenAttribute::line)]
+    help: Option<String>,
+}
+
+/// Names and values. Without them, each line that `read` prints is a difference.
+#[derive(Debug)]
+struct ExpectedValues(Vec<(String, String)>);
+
+/// The result of a read-only script.
+#[derive(Fields)]
+pub struct InForceFact {
+    /// Its exit status.
+    pub status: String,
+    pub stdout: Vec<u8>,
+    pub stderr: String,
+}
+
+impl InForceFact {
+    pub fn request(script: &str) -> FactRequest {
+        FactRequest::typed::<InForceFact>(KIND.name, [script])
+    }
+}
 
 /// The number of differences that a message names.
 const NAMED: usize = 20;
@@ -51,15 +78,7 @@ const NAMED: usize = 20;
 #[derive(Debug)]
 struct InForceResource {
     common: CommonAttributes,
-    read: String,
-    /// `None`: each line that `read` prints is a difference.
-    values: Option<Vec<(String, String)>>,
-    repair: Option<String>,
-    guard: ScriptGuard,
-    warning: Option<String>,
-    blocks: Vec<ResourceId>,
-    consent: Option<String>,
-    help: Option<String>,
+    attributes: InForceAttributes,
 }
 
 /// A value that the program does not use.
@@ -71,40 +90,32 @@ struct ValueDifference {
     is_secret: bool,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let resource = InForceResource {
-        common: from.common(from.name)?,
-        read: from.required("read")?,
-        values: from.value("values").map(|values| read_values(from, values)).transpose()?,
-        repair: from.text("repair")?,
-        guard: ScriptGuard::read(from)?,
-        warning: from.line("warning")?,
-        blocks: from.ids("blocks")?,
-        consent: from.line("consent")?,
-        help: from.line("help")?,
-    };
-    let given = ["repair", "warning", "blocks"].into_iter().filter(|key| from.value(key).is_some());
-    if let [first, second, ..] = given.collect::<Vec<_>>()[..] {
-        return Err(from
-            .problem(&format!("it has both `{first}` and `{second}`"))
-            .about_attribute(first)
-            .about_attribute(second)
-            .expected("expected one of the two"));
-    }
-    Ok(Arc::new(resource))
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let attributes = InForceAttributes::read(from)?;
+    let repair = attributes.repair.is_some().then_some("repair");
+    let warning = attributes.warning.is_some().then_some("warning");
+    check_exclusive(from, &[repair, warning, attributes.blocks.is_some().then_some("blocks")])?;
+    Ok(Arc::new(InForceResource { common: from.common(from.name)?, attributes }))
 }
 
-fn read_values(from: &ResourceAttributes<'_>, values: &PlainValue) -> Result<Vec<(String, String)>, Problem> {
-    let wrong = |what: &str| from.problem(what).expected("expected names and texts, such as `{\"port\": \"5432\"}`");
-    let read = |(name, value): (&String, &PlainValue)| match value.as_str() {
-        _ if name.is_empty() || name.contains(char::is_control) => {
-            Err(wrong(&format!("`values` contains the name `{}`", name.escape_debug())))
-        }
-        Some(text) if text.contains(['\n', '\0']) => Err(wrong(&format!("`{name}` in `values` is not one line"))),
-        Some(text) => Ok((name.clone(), text.to_owned())),
-        None => Err(wrong(&format!("`{name}` in `values` is {}", value.type_name()))),
-    };
-    values.as_map().ok_or_else(|| wrong("`values` is no mapping"))?.iter().map(read).collect()
+impl AttributeValue for ExpectedValues {
+    const TYPE: AttributeType = AttributeType::Pairs;
+
+    fn read(given: &GivenAttribute<'_>) -> Result<ExpectedValues, Problem> {
+        let wrong =
+            |what: &str| given.from.problem(what).expected("expected names and texts, such as `{\"port\": \"5432\"}`");
+        let read_pair = |(name, value): (&String, &PlainValue)| match value.as_str() {
+            _ if name.is_empty() || name.contains(char::is_control) => {
+                Err(wrong(&format!("`values` contains the name `{}`", name.escape_debug())))
+            }
+            Some(text) if text.contains(['\n', '\0']) => Err(wrong(&format!("`{name}` in `values` is not one line"))),
+            Some(text) => Ok((name.clone(), text.to_owned())),
+            None => Err(wrong(&format!("`{name}` in `values` is {}", value.type_name()))),
+        };
+
+        let map = given.value.as_map().ok_or_else(|| wrong("`values` is no mapping"))?;
+        map.iter().map(read_pair).collect::<Result<_, _>>().map(ExpectedValues)
+    }
 }
 
 impl Resource for InForceResource {
@@ -115,15 +126,11 @@ impl Resource for InForceResource {
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
-        (self.warning.is_none() && self.consent.is_none()).then(|| self.request())
+        (self.attributes.warning.is_none() && self.attributes.consent.is_none()).then(|| self.request())
     }
 
     fn wanted(&self) -> PlainValue {
-        self.values
-            .iter()
-            .flatten()
-            .map(|(name, value)| (format!("value of {name}"), PlainValue::from(value)))
-            .collect()
+        self.list_values().map(|(name, value)| (format!("value of {name}"), PlainValue::from(value))).collect()
     }
 
     /// Only a repair is an operation. After a change of what it needs, the facts of the plan say nothing.
@@ -131,64 +138,69 @@ impl Resource for InForceResource {
         let is_outdated = self.common.needs.iter().any(|need| effects.changed.contains(need));
         let differences = self.list_differences(facts).unwrap_or_default();
         let Some(repair) = self.find_repair(&differences).filter(|_| !is_outdated) else { return Ok(Vec::new()) };
+
+        let guard = ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
         let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
         Ok(vec![ResourceChange {
             title: format!("restore {}", self.name()),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.add_values(repair))),
             shown_code: Some(repair.to_owned()),
-            guards_access: self.guard.guards_access,
-            undo: self.guard.build_undo(repair, true, str::to_owned),
+            guards_access: guard.guards_access,
+            undo: guard.build_undo(repair, true, str::to_owned),
             ..ResourceChange::default()
         }])
     }
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
-        match self.list_differences(facts) {
-            Err(words) => {
-                let kind = if self.warning.is_some() { ProblemKind::Warning } else { ProblemKind::Failed };
-                let subjects = ProblemSubject::read_program_output(&words);
+        let InForceAttributes { warning, blocks, consent, .. } = &self.attributes;
+        let found = match self.list_differences(facts) {
+            Ok(found) => found,
+            Err(reason) => {
+                let kind = if warning.is_some() { ProblemKind::Warning } else { ProblemKind::Failed };
+                let subjects = ProblemSubject::read_program_output(&reason);
                 let problem =
-                    Problem::new(format!("cannot read `{}`", self.name())).about(subjects).note(words).kind(kind);
-                Some(LastingDifference { problem: add_place(self, problem), ..LastingDifference::default() })
+                    Problem::new(format!("cannot read `{}`", self.name())).about(subjects).note(reason).kind(kind);
+                return Some(LastingDifference { problem: add_place(self, problem), ..LastingDifference::default() });
             }
-            Ok(found) if found.is_empty() || self.warning.is_some() || self.find_repair(&found).is_some() => None,
-            Ok(found) => {
-                let settings = found.iter().take(NAMED).flat_map(ValueDifference::list_settings);
-                // A question has no failed check, so its name says what would happen.
-                let what = if self.consent.is_some() {
-                    self.name().to_owned()
-                } else {
-                    format!("the check `{}` failed", self.name())
-                };
-                let problem = Problem::new(what).about(settings);
-                Some(LastingDifference {
-                    problem: add_place(self, self.explain(problem, &found)),
-                    subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
-                    blocks: self.blocks.clone(),
-                    consent: self.consent.clone(),
-                    excused_by: Vec::new(),
-                })
-            }
+        };
+        if found.is_empty() || warning.is_some() || self.find_repair(&found).is_some() {
+            return None;
         }
+
+        // A question has no failed check, so its name says what would happen.
+        let what =
+            if consent.is_some() { self.name().to_owned() } else { format!("the check `{}` failed", self.name()) };
+        let problem = Problem::new(what).about(found.iter().take(NAMED).flat_map(ValueDifference::list_settings));
+        Some(LastingDifference {
+            problem: add_place(self, self.explain(problem, &found)),
+            subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
+            blocks: blocks.clone().unwrap_or_default(),
+            consent: consent.clone(),
+            excused_by: Vec::new(),
+        })
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let warning = self.warning.as_ref()?;
+        let warning = self.attributes.warning.as_ref()?;
         let differences = self.list_differences(facts).ok().filter(|found| !found.is_empty())?;
         let subjects = differences.first()?.list_subjects().into_iter().map(ProblemSubject::Value);
         Some(self.explain(Problem::warning(warning).about(subjects), &differences))
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let fields = FactFields::from_pairs([("status", "0"), ("stdout", &self.format_values()), ("stderr", "")]);
-        facts.insert(self.request(), FactAnswer::Known(fields));
+        let fact = InForceFact { status: "0".to_owned(), stdout: self.format_values().into(), stderr: String::new() };
+        facts.put(&self.request(), &fact);
     }
 }
 
 impl InForceResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new(KIND.name, [self.add_values(&self.read).as_str()])
+        InForceFact::request(&self.add_values(&self.attributes.read))
+    }
+
+    fn list_values(&self) -> impl Iterator<Item = &(String, String)> {
+        self.attributes.values.iter().flat_map(|values| &values.0)
     }
 
     fn add_values(&self, script: &str) -> String {
@@ -196,51 +208,49 @@ impl InForceResource {
     }
 
     fn format_values(&self) -> String {
-        self.values.iter().flatten().map(|(name, value)| format!("{name}\t{value}\t\n")).collect()
+        self.list_values().map(|(name, value)| format!("{name}\t{value}\t\n")).collect()
     }
 
     /// # Errors
     /// The script has failed; the message is its own.
     fn list_differences(&self, facts: &Facts) -> Result<Vec<ValueDifference>, String> {
-        let fields = facts.known_fields(&self.request())?;
-        let [status, stdout, stderr] = ["status", "stdout", "stderr"].map(|name| fields.text(name).unwrap_or_default());
+        let InForceFact { status, stdout, stderr } = facts.read(&self.request())?;
         if status != "0" {
             return Err(format!("the script ended with status {status}: {}", stderr.trim()));
         }
+
+        let stdout = String::from_utf8_lossy(&stdout);
         let lines = stdout.split('\n').filter(|line| !line.is_empty());
-        let Some(values) = &self.values else {
-            let attribute = |line: &str| AttributeDiff { name: "found".into(), before: Some(line.into()), after: None };
-            return Ok(lines
-                .map(|line| ValueDifference { attribute: attribute(line), source: None, is_secret: false })
+        if self.attributes.values.is_none() {
+            let attributes = lines.map(|line| AttributeDiff::new("found", Some(line), None));
+            return Ok(attributes
+                .map(|attribute| ValueDifference { attribute, source: None, is_secret: false })
                 .collect());
-        };
+        }
+
         let compare = |(name, wanted): &(String, String)| {
             let rest = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
             let (found, source) = rest.map(|rest| rest.rsplit_once('\t').unwrap_or((rest, ""))).unzip();
             (found != Some(wanted)).then(|| ValueDifference {
                 is_secret: facts.secrets.is_in(wanted.as_bytes()),
-                attribute: AttributeDiff {
-                    name: name.clone(),
-                    before: found.map(str::to_owned),
-                    after: Some(wanted.clone()),
-                },
-                source: source.filter(|source| !source.is_empty()).map(str::to_owned),
+                attribute: AttributeDiff::new(name, found, Some(wanted)),
+                source: source.and_then(non_empty).map(str::to_owned),
             })
         };
-        Ok(values.iter().filter_map(compare).collect())
+        Ok(self.list_values().filter_map(compare).collect())
     }
 
     /// A repair cannot help while another setting wins.
     fn find_repair(&self, differences: &[ValueDifference]) -> Option<&str> {
         let can_help = !differences.is_empty() && differences.iter().all(|difference| difference.source.is_none());
-        self.repair.as_deref().filter(|_| can_help)
+        self.attributes.repair.as_deref().filter(|_| can_help)
     }
 
     fn explain(&self, problem: Problem, differences: &[ValueDifference]) -> Problem {
         let rest = differences.len().saturating_sub(NAMED);
         let notes = differences.iter().take(NAMED).map(ValueDifference::describe);
         let problem = notes.chain((rest > 0).then(|| format!("and {rest} more"))).fold(problem, Problem::note);
-        self.help.iter().fold(problem, Problem::help)
+        self.attributes.help.iter().fold(problem, Problem::help)
     }
 }
 

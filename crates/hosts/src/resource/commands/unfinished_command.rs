@@ -1,11 +1,20 @@
 //! The node notes each start of a command with `creates`, because a command that fails halfway may have made that path already.
 
 use crate::resource::node_memory::build_node_key;
-use crate::resource::{FactRequest, Facts, OperationAttempts};
+use crate::resource::{FactRequest, Facts, Fields, OperationAttempts};
 use suil_base::core::shell;
 
 pub const FACT: &str = "unfinished";
 const USUAL_MINUTES: u64 = 30;
+
+#[derive(Fields)]
+enum UnfinishedFact {
+    #[field(state = "finished")]
+    Finished,
+    /// `note` is the file of the note, and `changed` is about the path that the command creates.
+    #[field(state = "unfinished")]
+    Unfinished { note: String, changed: bool },
+}
 
 /// The note is named after the path, so that it outlasts a corrected script.
 #[derive(Debug)]
@@ -18,7 +27,10 @@ impl StartNote {
     pub fn new(creates: &str, attempts: OperationAttempts) -> StartNote {
         let key = build_node_key(creates);
         let minutes = attempts.timeout.map_or(USUAL_MINUTES, |timeout| timeout.as_secs().div_ceil(60));
-        StartNote { request: FactRequest::new(FACT, [key.as_str(), creates, &minutes.to_string()]), key }
+        StartNote {
+            request: FactRequest::typed::<UnfinishedFact>(FACT, [key.as_str(), creates, &minutes.to_string()]),
+            key,
+        }
     }
 
     pub fn request(&self) -> FactRequest {
@@ -26,13 +38,13 @@ impl StartNote {
     }
 
     pub fn is_unfinished(&self, facts: &Facts) -> bool {
-        facts.known_fields(&self.request).is_ok_and(|fields| fields.bytes("note").is_some())
+        matches!(facts.read(&self.request), Ok(UnfinishedFact::Unfinished { .. }))
     }
 
     /// The file of the note, if the path has changed since the command ended.
     pub fn find_if_outdated(&self, facts: &Facts) -> Option<String> {
-        let fields = facts.known_fields(&self.request).ok()?;
-        fields.text("note").filter(|_| fields.bytes("changed") == Some(b"yes"))
+        let UnfinishedFact::Unfinished { note, changed } = facts.read(&self.request).ok()? else { return None };
+        changed.then_some(note)
     }
 
     pub fn build_test(&self) -> String {

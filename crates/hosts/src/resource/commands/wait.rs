@@ -2,7 +2,6 @@
 
 use super::probe::Probe;
 use crate::common_methods;
-use crate::resource::AttributeType::{Code, Number, Text};
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
@@ -11,7 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "wait",
     purpose: "Pauses the run after a change until something is ready.",
     naming: ResourceNaming::TITLE,
-    attributes: ATTRIBUTES,
+    attributes: WaitCondition::TABLE,
     build,
     join: None,
     facts: &[],
@@ -24,16 +23,22 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::PROBED_PORT,
-    Attribute::PROBED_PATH,
-    Text.named("url", "a URL that must answer a request from the node"),
-    Code.named("run", "a shell command that must succeed"),
-    Number.named("status", "the HTTP status that `url` must return").defaults_to("200"),
-    Text.named("timeout", "how long to wait before the node fails").defaults_to("60s"),
-];
+/// The attributes of a `wait`, and `ready` of a service.
+#[derive(Clone, PartialEq, Eq, Debug, Attributes)]
+pub struct WaitCondition {
+    #[attribute(flatten)]
+    pub probe: Probe,
+    /// How long to wait before the node fails.
+    #[attribute(default = "60s")]
+    pub timeout: Duration,
+}
 
-pub const TIMEOUT: Duration = Duration::from_secs(60);
+impl WaitCondition {
+    pub fn describe(&self) -> PlainValue {
+        let (key, value) = self.probe.describe();
+        PlainValue::from_texts([(key, value.as_str()), ("timeout", &format_duration(self.timeout))])
+    }
+}
 
 /// The time that the node has in addition, since its last attempt may begin right before the end.
 const GRACE: Duration = Duration::from_secs(60);
@@ -41,20 +46,18 @@ const GRACE: Duration = Duration::from_secs(60);
 #[derive(Debug)]
 struct WaitResource {
     common: CommonAttributes,
-    probe: Probe,
-    timeout: Duration,
+    condition: WaitCondition,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let probe = Probe::read(from)?;
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let condition: WaitCondition = Attributes::read(from)?;
     let common = from.common(from.name)?;
     if common.needs.is_empty() {
         return Err(from
             .problem("it would never wait")
             .expected("expected `needs` with the resources after whose change suil waits"));
     }
-    let timeout = from.duration("timeout")?.unwrap_or(TIMEOUT);
-    Ok(Arc::new(WaitResource { common, probe, timeout }))
+    Ok(Arc::new(WaitResource { common, condition }))
 }
 
 impl Resource for WaitResource {
@@ -65,8 +68,7 @@ impl Resource for WaitResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let (key, value) = self.probe.describe();
-        PlainValue::from_iter([(key, PlainValue::from(value)), ("timeout", format_duration(self.timeout).into())])
+        self.condition.describe()
     }
 
     /// A node that did not change is not asked.
@@ -79,14 +81,17 @@ impl Resource for WaitResource {
     }
 
     fn fire(&self, _what: TriggerAction, _facts: &Facts, _own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        let (key, value) = self.probe.describe();
-        let diff = ResourceDiff::default().attribute(key, None, Some(value));
+        let WaitCondition { probe, timeout } = &self.condition;
+        let (key, value) = probe.describe();
+        let mut diff = ResourceDiff::of(key, None, Some(&value));
+        diff.add("timeout", None, Some(&format_duration(*timeout)));
+
         Some(ResourceChange {
             verb: OperationVerb::Run,
             title: format!("wait for {}", self.name()),
-            diff: diff.attribute("timeout", None, Some(format_duration(self.timeout))),
-            action: OperationAction::call("wait_for", [&self.timeout.as_secs().to_string(), &self.probe.to_test()]),
-            attempts: OperationAttempts { timeout: Some(self.timeout + GRACE), ..OperationAttempts::default() },
+            diff,
+            action: OperationAction::call("wait_for", [&timeout.as_secs().to_string(), &probe.to_test()]),
+            attempts: OperationAttempts { timeout: Some(*timeout + GRACE), ..OperationAttempts::default() },
             ..ResourceChange::default()
         })
     }

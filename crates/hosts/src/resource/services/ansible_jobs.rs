@@ -1,10 +1,16 @@
 //! The jobs that Ansible's `cron` has written, each after a line `#Ansible: NAME`. A job of suil never runs beside its twin.
 
-use crate::resource::fact_simulation::simulate_answer;
+use super::cron_job::CronAttributes;
 use crate::resource::*;
 use suil_base::core::shell;
 
 pub const FACT: &str = "ansible_jobs";
+
+#[derive(Fields)]
+struct AnsibleJobsFact {
+    /// The record of one [`AnsibleJob`] on each line.
+    jobs: Vec<String>,
+}
 
 /// A job of Ansible, or a line of a file in `/etc/cron.d`.
 #[derive(PartialEq)]
@@ -57,10 +63,10 @@ impl<'a> AnsibleJob<'a> {
         let schedule = |line: &CronLine| line.schedule.join(" ");
         let mut diff = ResourceDiff::default();
         if wanted.is_none_or(|line| line.schedule != self.line.schedule) {
-            diff = diff.attribute("schedule", Some(schedule(&self.line)), wanted.map(schedule));
+            diff.add("schedule", Some(&schedule(&self.line)), wanted.map(schedule).as_deref());
         }
         if let Some(line) = wanted.filter(|line| line.command != self.line.command) {
-            diff = diff.attribute("command", Some("another one".to_owned()), Some(line.command.to_owned()));
+            diff.add("command", Some("another one"), Some(line.command));
         }
         let text = wanted.map_or(String::new(), |line| line.format_for(self.file));
         let (verb, title) = match wanted {
@@ -84,23 +90,23 @@ pub(super) struct AnsiblePlace {
 }
 
 impl AnsiblePlace {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<Option<AnsiblePlace>, Problem> {
-        let file = from.line("ansible_file")?;
-        let Some(name) = from.line("ansible_name")? else {
+    pub fn read(from: &ResourceAttributes<'_>, attributes: &CronAttributes) -> Result<Option<AnsiblePlace>, Problem> {
+        let file = attributes.ansible_file.as_deref();
+        let Some(name) = attributes.ansible_name.clone() else {
             return file.map_or(Ok(None), |_| Err(from.attribute_problem("ansible_name", "is missing")));
         };
-        if from.content.is_some() || from.value("environment").is_some() {
+        if from.content.is_some() || attributes.environment.is_some() {
             return Err(from
                 .attribute_problem("ansible_name", "is for a single line")
                 .expected("expected no `content` or `environment`"));
         }
 
-        if from.line("command")?.is_some_and(|command| shell::escape_for_cron(&command) != command) {
+        if attributes.command.as_ref().is_some_and(|command| shell::escape_for_cron(command) != *command) {
             let problem = from.attribute_problem("command", "has a `%`, at which cron cuts Ansible's job");
             return Err(problem.expected("expected `\\%`"));
         }
 
-        let file = file.as_deref().map(|file| file.strip_prefix("/etc/cron.d/").unwrap_or(file));
+        let file = file.map(|file| file.strip_prefix("/etc/cron.d/").unwrap_or(file));
         if file.is_some_and(|file| file.contains('/') || file.starts_with('.') || file.is_empty()) {
             return Err(from.attribute_problem("ansible_file", "is not a file in /etc/cron.d"));
         }
@@ -110,7 +116,7 @@ impl AnsiblePlace {
         if name.split_whitespace().any(is_lost) {
             return Err(from.attribute_problem("ansible_name", "has a word without Latin letters"));
         }
-        let user = from.account("user")?.unwrap_or("root".to_owned());
+        let user = attributes.user.clone();
         let expected = name_ansible_job(file.unwrap_or(&user), &name);
         if from.name != expected {
             return Err(from
@@ -118,6 +124,11 @@ impl AnsiblePlace {
                 .expected(format!("expected `{expected}`")));
         }
         Ok(Some(AnsiblePlace { name, user, file: file.map(|file| format!("/etc/cron.d/{file}")) }))
+    }
+
+    /// True for a file of `/etc/cron.d`, and false for the crontab of a user.
+    pub fn has_file(&self) -> bool {
+        self.file.is_some()
     }
 
     /// The name in the node's list: `anna-backup of anna: Backup`. A file takes the place of the user.
@@ -148,40 +159,41 @@ impl AnsiblePlace {
                 "ansible_job_add {}\n",
                 shell::join([file, &self.name, &text, line.user])
             )),
-            diff: ResourceDiff::default().attribute("job", None, Some(text)),
+            diff: ResourceDiff::of("job", None, Some(&text)),
             ..ResourceChange::default()
         }
     }
 }
 
 /// The parts of a `cron` resource by which its twins are found.
-pub(super) struct WantedJobs<'a> {
-    pub name: &'a str,
-    /// The content of its file in `/etc/cron.d`; empty if the job should be absent.
-    pub content: &'a str,
+#[derive(Debug)]
+pub(super) struct WantedJobs {
+    pub name: String,
+    /// The content of its file in `/etc/cron.d` as it would be without a script; empty if the job should be absent.
+    pub content: String,
     /// True if a private script has its command, so that the job cannot stay in Ansible's line.
     pub has_script: bool,
     /// The user of a job that should be absent.
-    pub absent_user: Option<&'a str>,
-    pub place: Option<&'a AnsiblePlace>,
+    pub absent_user: Option<String>,
+    pub place: Option<AnsiblePlace>,
 }
 
 pub(super) fn request_ansible_jobs() -> FactRequest {
-    FactRequest::new(FACT, ["-"])
+    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"])
 }
 
-impl WantedJobs<'_> {
+impl WantedJobs {
     /// Completes the `changes` of the resource's own file. A single job stays where Ansible has written it, because it may
     /// need the variables of that file. Otherwise the own file replaces Ansible's jobs.
     pub fn replace_twins(&self, facts: &Facts, mut changes: Vec<ResourceChange>) -> Vec<ResourceChange> {
         let records = read_records(facts);
         let twins = self.find_twins(&records);
-        let is_own_file = |job: &AnsibleJob| job.file.strip_prefix("/etc/cron.d/") == Some(self.name);
+        let is_own_file = |job: &AnsibleJob| job.file.strip_prefix("/etc/cron.d/") == Some(self.name.as_str());
         let is_new = changes.iter().any(|change| change.verb == OperationVerb::Create);
         let is_one_line = self.content.lines().count() == 1 && !self.has_script;
-        let single_job = if is_one_line { CronLine::parse(self.content, None) } else { None };
+        let single_job = if is_one_line { CronLine::parse(&self.content, None) } else { None };
 
-        match (single_job, twins.as_slice(), self.place) {
+        match (single_job, twins.as_slice(), &self.place) {
             (Some(wanted), [twin], _) if is_new || is_own_file(twin) => {
                 return (wanted != twin.line).then(|| twin.build_change(Some(&wanted))).into_iter().collect();
             }
@@ -195,32 +207,32 @@ impl WantedJobs<'_> {
     pub fn simulate(&self, facts: &mut Facts) {
         let records = read_records(facts);
         let twins = self.find_twins(&records);
-        let kept: Vec<&str> = records.lines().filter(|record| twins.iter().all(|job| job.record != *record)).collect();
-        simulate_answer(facts, &request_ansible_jobs(), &[], |fields| fields.set("jobs", kept.join("\n")));
+        let kept = records.iter().filter(|record| twins.iter().all(|job| job.record != record.as_str()));
+        facts.put(&request_ansible_jobs(), &AnsibleJobsFact { jobs: kept.cloned().collect() });
     }
 
     /// The jobs that equal a wanted one, or have its user and the name of the resource.
-    fn find_twins<'r>(&self, records: &'r str) -> Vec<AnsibleJob<'r>> {
+    fn find_twins<'r>(&self, records: &'r [String]) -> Vec<AnsibleJob<'r>> {
         let lines =
             self.content.lines().filter(|line| line.starts_with(|c: char| c.is_ascii_digit() || "*@".contains(c)));
         let wanted: Vec<CronLine> = lines.filter_map(|line| CronLine::parse(line, None)).collect();
         let is_twin = |job: &AnsibleJob| {
-            let has_full_name = name_ansible_job(job.file, job.name) == simplify_job_name(self.name);
+            let has_full_name = name_ansible_job(job.file, job.name) == simplify_job_name(&self.name);
             if self.place.is_some() {
                 return has_full_name;
             }
 
-            let has_user =
-                self.absent_user == Some(job.line.user) || wanted.iter().any(|line| line.user == job.line.user);
-            let has_name = has_full_name || simplify_job_name(job.name) == simplify_job_name(self.name);
+            let has_user = self.absent_user.as_deref() == Some(job.line.user)
+                || wanted.iter().any(|line| line.user == job.line.user);
+            let has_name = has_full_name || simplify_job_name(job.name) == simplify_job_name(&self.name);
             wanted.contains(&job.line) || has_user && has_name
         };
-        records.lines().filter_map(AnsibleJob::parse).filter(is_twin).collect()
+        records.iter().filter_map(|record| AnsibleJob::parse(record)).filter(is_twin).collect()
     }
 }
 
-fn read_records(facts: &Facts) -> String {
-    facts.known_fields(&request_ansible_jobs()).ok().and_then(|fields| fields.text("jobs")).unwrap_or_default()
+fn read_records(facts: &Facts) -> Vec<String> {
+    facts.read(&request_ansible_jobs()).map(|fact: AnsibleJobsFact| fact.jobs).unwrap_or_default()
 }
 
 /// The name that means exactly one job of Ansible: `anna-backup` for "Backup" in the crontab or the file `anna`.

@@ -1,15 +1,15 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
-use super::unit_text::{escape_text, format_unit_value, quote_path, quote_text};
-use crate::resource::{ResourceAttributes, SecretParts};
-use regex::Regex;
-use std::sync::LazyLock;
-use suil_base::core::{PlainValue, Problem, digest, shell};
+use super::container_attributes::{ContainerEngine, ContainerOptions, NamedValues, PullPolicy};
+use super::unit_text::{escape_text, quote_path, quote_text};
+use crate::resource::{Choice, SecretParts, WantedValue};
+use suil_base::core::digest;
 
 /// The form in which systemd starts a container.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 pub enum UnitForm {
     /// A unit file that runs the container's program.
+    #[choice(word = "unit")]
     Service,
     /// A file from which Podman 4.4 and later generates the unit.
     Quadlet,
@@ -23,14 +23,6 @@ impl UnitForm {
         }
     }
 
-    /// The word for it in the facts.
-    pub fn word(self) -> &'static str {
-        match self {
-            UnitForm::Service => "unit",
-            UnitForm::Quadlet => "quadlet",
-        }
-    }
-
     pub fn file_name(self, name: &str) -> String {
         match self {
             UnitForm::Service => format!("{name}.service"),
@@ -39,26 +31,15 @@ impl UnitForm {
     }
 }
 
-/// The attributes of a container.
-#[derive(Clone, Debug, Default)]
+/// A container that should be present.
+#[derive(Clone, Debug)]
 pub struct ContainerSpec {
     pub name: String,
-    engine: &'static str,
-    pub image: String,
-    ports: Vec<String>,
-    volumes: Vec<String>,
-    environment: Vec<(String, String)>,
-    pub secrets: Vec<(String, String)>,
-    networks: Vec<String>,
-    command: Vec<String>,
-    user: Option<String>,
-    memory: Option<String>,
-    labels: Vec<(String, String)>,
-    secret_labels: Vec<(String, String)>,
+    pub engine: ContainerEngine,
+    pub options: ContainerOptions,
+    pub secret_labels: NamedValues,
     /// False for a unit of 0.2.0 or older, which leaves the volumes of the image without names.
     names_image_volumes: bool,
-    restart: &'static str,
-    pub pull: &'static str,
     /// The digest of all that, without the values of the secrets: other users of the node can read it.
     pub digest: String,
 }
@@ -66,149 +47,26 @@ pub struct ContainerSpec {
 /// The default folder of Podman's named volumes.
 const PODMAN_VOLUMES: &str = "/var/lib/containers/storage/volumes";
 
-/// `127.0.0.1:8080:80/tcp`
-static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let range = "[0-9]{1,5}(-[0-9]{1,5})?";
-    Regex::new(&format!(r"^(([0-9.]+|\[[0-9A-Fa-f:.]+\]):)?{range}:{range}(/(tcp|udp|sctp))?$")).ok()
-});
-/// `data:/var/lib/data:ro`
-static VOLUME: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"^(/[^:]*|[A-Za-z0-9][A-Za-z0-9_.-]*):/[^:]*(:[A-Za-z0-9,_=-]+)?$").ok());
-static MEMORY: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[0-9]+[bkmgBKMG]?$").ok());
-static VARIABLE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z_][A-Za-z0-9_.-]*$").ok());
-static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z0-9][A-Za-z0-9_./-]*$").ok());
-static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s\\]*$").ok());
-
-/// Reads what the attributes ask for, in the form that 0.2.0 has written. [`ContainerSpec::to_safe_form`] completes it.
-///
-/// # Errors
-/// A missing image, or a value that the container's program would refuse.
-pub fn read_spec(from: &ResourceAttributes<'_>, engine: &'static str) -> Result<ContainerSpec, Problem> {
-    let list = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| {
-        let items = from.lines(key)?;
-        items.iter().try_for_each(|item| format_unit_value(from, key, item).map(drop))?;
-        match items.iter().find(|item| !matches(form, item)) {
-            Some(bad) => {
-                Err(from.attribute_problem(key, &format!("contains `{}`", bad.escape_debug())).expected(expected))
-            }
-            None => Ok(items),
-        }
-    };
-    let word = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| match from.text_or_number(key)? {
-        Some(text) if !matches(form, &text) => {
-            Err(from.attribute_problem(key, &format!("is `{}`", text.escape_debug())).expected(expected))
-        }
-        text => Ok(text),
-    };
-    let image = word("image", &WORD, "expected an image such as `docker.io/library/nginx:1.28`")?;
-    let Some(image) = image else {
-        return Err(from.attribute_problem("image", "is missing").expected("expected `image = \"…\"`"));
-    };
-    let secrets = read_pairs(from, "secrets", &VARIABLE)?;
-    if let Some((name, _)) = secrets.iter().find(|(_, value)| value.contains(['\n', '\r'])) {
-        return Err(from
-            .problem(&format!("the secret `{name}` has several lines, which the environment file cannot contain"))
-            .help("write it with file() and mount that with `volumes`"));
-    }
-    let environment = read_pairs(from, "environment", &VARIABLE)?;
-    if let Some((name, _)) = environment.iter().find(|(name, _)| secrets.iter().any(|(secret, _)| secret == name)) {
-        return Err(from
-            .problem(&format!("`{name}` is in `environment` and in `secrets`"))
-            .about_attribute("environment")
-            .about_attribute("secrets")
-            .expected("expected it in one of the two"));
-    }
-    let mut spec = ContainerSpec {
-        name: from.name.to_owned(),
-        engine,
-        image,
-        ports: list("ports", &PORT, "expected a port of the node and a port of the container, such as `8080:80`")?,
-        volumes: list("volumes", &VOLUME, "expected `SOURCE:/path/in/the/container`, such as `data:/var/lib/data`")?,
-        environment,
-        secrets,
-        networks: list("networks", &WORD, "expected the name of a network")?,
-        command: read_command(from)?,
-        user: word("user", &WORD, "expected a user of the image, or its number")?,
-        memory: word("memory", &MEMORY, "expected a size such as `128m` or `2g`")?,
-        labels: read_pairs(from, "labels", &LABEL)?,
-        restart: from.choice("restart")?,
-        pull: from.choice("pull")?,
-        ..ContainerSpec::default()
-    };
-    spec.update_digest();
-    Ok(spec)
-}
-
 /// The files beside the unit: `env` has the secret variables, `labels` the secret labels, and `volumes` the options that
 /// `container_name_volumes` has made for the volumes of the image.
 pub fn find_companion_path(container: &str, ending: &str) -> String {
     format!("/etc/containers/env/{container}.{ending}")
 }
 
-fn format_lines(pairs: &[(String, String)]) -> Option<String> {
-    (!pairs.is_empty()).then(|| pairs.iter().map(|(name, value)| format!("{name}={value}\n")).collect())
-}
-
-fn matches(form: &LazyLock<Option<Regex>>, text: &str) -> bool {
-    form.as_ref().is_some_and(|form| form.is_match(text))
-}
-
-fn read_pairs(
-    from: &ResourceAttributes<'_>,
-    key: &str,
-    form: &LazyLock<Option<Regex>>,
-) -> Result<Vec<(String, String)>, Problem> {
-    let Some(value) = from.value(key) else { return Ok(Vec::new()) };
-    let Some(map) = value.as_map() else {
-        return Err(from.attribute_problem(key, &format!("is {}", value.type_name())).expected("expected a mapping"));
-    };
-    let pairs = map.iter().map(|(name, value)| {
-        if !matches(form, name) {
-            return Err(from
-                .attribute_problem(key, &format!("contains the name `{}`", name.escape_debug()))
-                .expected("expected letters, digits and `_`"));
-        }
-        let text = match value {
-            PlainValue::Str(text) if !text.contains('\0') => text.clone(),
-            PlainValue::Int(number) => number.to_string(),
-            other => {
-                return Err(from
-                    .problem(&format!("`{name}` in `{key}` is {}", other.type_name()))
-                    .about_attribute(key)
-                    .expected("expected a string"));
-            }
-        };
-        Ok((name.clone(), text))
-    });
-    pairs.collect()
-}
-
-/// The words of `command`. A text is split as a shell would do it, but nothing in it is replaced.
-fn read_command(from: &ResourceAttributes<'_>) -> Result<Vec<String>, Problem> {
-    match from.value("command") {
-        Some(PlainValue::Str(text)) => shell::split(text).ok_or_else(|| {
-            from.attribute_problem("command", "has an unclosed quote").expected("expected a list of words, or one line")
-        }),
-        _ => Ok(from.list("command")?.unwrap_or_default()),
-    }
-}
-
 impl ContainerSpec {
-    /// The same container with its secrets in private files, and with names for the volumes of its image. A file cannot hold a
-    /// value of several lines.
-    pub fn to_safe_form(&self, secrets: &SecretParts) -> ContainerSpec {
-        let take_secrets = |attribute: &str, pairs: &mut Vec<(String, String)>| {
-            let can_move = |(name, value): &mut (String, String)| {
-                secrets.has_item(attribute, name) && !value.trim_end_matches('\n').contains(['\n', '\r'])
-            };
-            Vec::from_iter(
-                pairs.extract_if(.., can_move).map(|(name, value)| (name, value.trim_end_matches('\n').to_owned())),
-            )
-        };
+    /// The container in the form that 0.2.0 has written. [`ContainerSpec::to_safe_form`] completes it.
+    pub fn new(name: &str, engine: ContainerEngine, options: ContainerOptions) -> ContainerSpec {
+        let (name, secret_labels, digest) = (name.to_owned(), NamedValues::default(), String::new());
+        let mut spec = ContainerSpec { name, engine, options, secret_labels, names_image_volumes: false, digest };
+        spec.update_digest();
+        spec
+    }
 
+    /// The same container with its secrets in private files, and with names for the volumes of its image.
+    pub fn to_safe_form(&self, secrets: &SecretParts) -> ContainerSpec {
         let mut spec = self.clone();
-        spec.secrets.extend(take_secrets("environment", &mut spec.environment));
-        spec.secret_labels = take_secrets("labels", &mut spec.labels);
+        spec.options.secrets.0.extend(spec.options.environment.take_secrets("environment", secrets));
+        spec.secret_labels = NamedValues(spec.options.labels.take_secrets("labels", secrets));
         spec.update_digest();
         spec.names_image_volumes = true;
         spec
@@ -222,77 +80,35 @@ impl ContainerSpec {
 
     /// The attribute that has a secret in the unit itself.
     pub fn find_secret_in_unit(&self, secrets: &SecretParts) -> Option<&'static str> {
-        let attributes = [("environment", &self.environment), ("labels", &self.labels)].into_iter();
-        let mut secret =
-            attributes.filter(|(attribute, pairs)| pairs.iter().any(|(name, _)| secrets.has_item(attribute, name)));
-        secret.next().map(|(attribute, _)| attribute)
-    }
-
-    /// The content of the file with the secrets. Both programs take its lines literally.
-    pub fn format_secrets(&self) -> Option<String> {
-        format_lines(&self.secrets)
-    }
-
-    pub fn format_secret_labels(&self) -> Option<String> {
-        format_lines(&self.secret_labels)
-    }
-
-    /// The attributes as data, without the values of the secrets.
-    pub fn to_plain_value(&self) -> PlainValue {
-        let list = |items: &[String]| PlainValue::List(items.iter().map(PlainValue::from).collect());
-        let map = |pairs: &[(String, String)]| -> PlainValue {
-            pairs.iter().map(|(name, value)| (name.clone(), PlainValue::from(value))).collect()
-        };
-        let mut out = PlainValue::from_iter([
-            ("engine", PlainValue::from(self.engine)),
-            ("image", PlainValue::from(&self.image)),
-            ("restart", PlainValue::from(self.restart)),
-            ("pull", PlainValue::from(self.pull)),
-        ]);
-        for (name, items) in [
-            ("ports", &self.ports),
-            ("volumes", &self.volumes),
-            ("networks", &self.networks),
-            ("command", &self.command),
-        ] {
-            if !items.is_empty() {
-                out.set(name, list(items));
-            }
-        }
-        for (name, pairs) in [("environment", &self.environment), ("labels", &self.labels)] {
-            if !pairs.is_empty() {
-                out.set(name, map(pairs));
-            }
-        }
-        for (name, text) in [("user", &self.user), ("memory", &self.memory)] {
-            if let Some(text) = text {
-                out.set(name, text);
-            }
-        }
-        if !self.secrets.is_empty() {
-            out.set("secrets", list(&self.secrets.iter().map(|(name, _)| name.clone()).collect::<Vec<_>>()));
-        }
-        out
+        let attributes = [("environment", &self.options.environment), ("labels", &self.options.labels)];
+        let has_secret =
+            |(attribute, values): &(&str, &NamedValues)| values.names().any(|name| secrets.has_item(attribute, name));
+        attributes.into_iter().find(has_secret).map(|(attribute, _)| attribute)
     }
 
     /// The text of the unit file or the quadlet.
     pub fn format_unit(&self, form: UnitForm) -> String {
         // The generator of quadlets adds the folders itself, and the unit of Docker waits for its named volumes.
         let folders = self.list_folders().filter(|_| form == UnitForm::Service);
-        let has_named_volume = self.volumes.iter().any(|volume| !volume.starts_with('/'));
-        let paths = folders.chain((has_named_volume && self.engine == "podman").then_some(PODMAN_VOLUMES));
+        let has_named_volume = self.options.volumes.iter().any(|volume| !volume.starts_with('/'));
+        let paths =
+            folders.chain((has_named_volume && self.engine == ContainerEngine::Podman).then_some(PODMAN_VOLUMES));
         let mounts: String = paths.map(|path| format!("RequiresMountsFor={}\n", quote_path(path))).collect();
         self.format_sections(form, &mounts)
     }
 
     /// The paths of the node that the container mounts.
     pub fn list_folders(&self) -> impl Iterator<Item = &str> {
-        self.volumes.iter().filter_map(|volume| volume.split(':').next()).filter(|source| source.starts_with('/'))
+        self.options
+            .volumes
+            .iter()
+            .filter_map(|volume| volume.split(':').next())
+            .filter(|source| source.starts_with('/'))
     }
 
     /// The source of each of `volumes`, with its path in the container.
     pub fn list_volumes(&self) -> impl Iterator<Item = (&str, &str)> {
-        let parts = self.volumes.iter().filter_map(|volume| volume.split_once(':'));
+        let parts = self.options.volumes.iter().filter_map(|volume| volume.split_once(':'));
         parts.map(|(source, rest)| (source, rest.split(':').next().unwrap_or(rest).trim_end_matches('/')))
     }
 
@@ -304,23 +120,25 @@ impl ContainerSpec {
     /// `mounts`: more lines for the section `[Unit]`.
     fn format_sections(&self, form: UnitForm, mounts: &str) -> String {
         let (name, engine) = (&self.name, self.engine);
-        let after = if engine == "docker" { "network-online.target docker.service" } else { "network-online.target" };
+        let after = if engine == ContainerEngine::Docker {
+            "network-online.target docker.service"
+        } else {
+            "network-online.target"
+        };
         // systemd does not give up on a container that ends at once.
         let head = format!(
             "# Written by suil for the container {name}.\n[Unit]\nDescription=Container {name}\nWants={after}\n\
              After={after}\nStartLimitIntervalSec=0\n"
         );
-        let (extra, service) = match (form, engine) {
+        let (extra, mut service) = match (form, engine) {
             (UnitForm::Quadlet, _) => (self.format_quadlet(), String::new()),
-            (_, "docker") => (String::new(), self.format_docker_service()),
+            (_, ContainerEngine::Docker) => (String::new(), self.format_docker_service()),
             _ => ("RequiresMountsFor=%t/containers\n".to_owned(), self.format_podman_service()),
         };
-        let restart = self.restart;
-        let service = if self.names_image_volumes {
-            format!("EnvironmentFile=-{}\n{service}", find_companion_path(name, "volumes"))
-        } else {
-            service
-        };
+        let restart = self.options.restart.word();
+        if self.names_image_volumes {
+            service.insert_str(0, &format!("EnvironmentFile=-{}\n", find_companion_path(name, "volumes")));
+        }
         format!(
             "{head}{mounts}{extra}\n[Service]\nRestart={restart}\nRestartSec=2\nTimeoutStartSec=300\nTimeoutStopSec=70\n\
              {service}\n[Install]\nWantedBy=multi-user.target\n"
@@ -329,21 +147,17 @@ impl ContainerSpec {
 
     /// The section `[Container]`. Options whose keys are newer than Podman 4.4 are in `PodmanArgs`.
     fn format_quadlet(&self) -> String {
-        let mut out = format!("\n[Container]\nImage={}\nContainerName={}\n", escape_text(&self.image), self.name);
+        let mut out =
+            format!("\n[Container]\nImage={}\nContainerName={}\n", escape_text(&self.options.image), self.name);
         let mut add = |key: &str, value: String| out.push_str(&format!("{key}={value}\n"));
-        for port in &self.ports {
-            add("PublishPort", escape_text(port));
+        let ContainerOptions { ports, volumes, networks, .. } = &self.options;
+        for (key, items) in [("PublishPort", ports), ("Volume", volumes), ("Network", networks)] {
+            items.iter().for_each(|item| add(key, escape_text(item)));
         }
-        for volume in &self.volumes {
-            add("Volume", escape_text(volume));
+        for setting in self.options.environment.list_settings() {
+            add("Environment", quote_word(&setting));
         }
-        for network in &self.networks {
-            add("Network", escape_text(network));
-        }
-        for (name, value) in &self.environment {
-            add("Environment", quote_word(&format!("{name}={value}")));
-        }
-        if !self.secrets.is_empty() {
+        if self.options.secrets.is_set() {
             add("EnvironmentFile", find_companion_path(&self.name, "env"));
         }
         for label in self.list_labels() {
@@ -353,8 +167,8 @@ impl ContainerSpec {
         if !options.is_empty() {
             add("PodmanArgs", options.join(" "));
         }
-        if !self.command.is_empty() {
-            add("Exec", join_words(&self.command));
+        if !self.options.command.is_empty() {
+            add("Exec", Vec::from_iter(self.options.command.iter().map(|word| quote_word(word))).join(" "));
         }
         out
     }
@@ -365,7 +179,7 @@ impl ContainerSpec {
             "--cidfile=%t/%N.cid".to_owned(),
             "--replace --rm --detach --cgroups=no-conmon --sdnotify=conmon".to_owned(),
         ];
-        words.extend(self.list_arguments(&self.networks));
+        words.extend(self.list_arguments(&self.options.networks));
         format!(
             "Type=notify\nNotifyAccess=all\nEnvironment=PODMAN_SYSTEMD_UNIT=%n\nExecStartPre=/bin/rm -f %t/%N.cid\n\
              ExecStart=/usr/bin/podman run{}\nExecStop=/usr/bin/podman stop --ignore --cidfile=%t/%N.cid\n\
@@ -382,7 +196,7 @@ impl ContainerSpec {
              'true {}' ] || {{ docker rm -f {name} >/dev/null 2>&1; docker create \"$@\"; }}",
             self.digest
         );
-        let (first, others) = self.networks.split_at(self.networks.len().min(1));
+        let (first, others) = self.options.networks.split_at(self.options.networks.len().min(1));
         let words = self.list_arguments(first);
         let join = |network: &String| {
             format!("ExecStartPre=-/usr/bin/docker network connect {} {name}\n", quote_word(network))
@@ -399,32 +213,32 @@ impl ContainerSpec {
     /// The arguments of `run` and `create`, quoted for the unit.
     fn list_arguments(&self, networks: &[String]) -> Vec<String> {
         let mut words = vec![format!("--name={}", self.name)];
-        words.extend(self.ports.iter().map(|port| format!("--publish={port}")));
-        words.extend(self.volumes.iter().map(|volume| format!("--volume={volume}")));
+        words.extend(self.options.ports.iter().map(|port| format!("--publish={port}")));
+        words.extend(self.options.volumes.iter().map(|volume| format!("--volume={volume}")));
         words.extend(networks.iter().map(|network| format!("--network={network}")));
-        words.extend(self.environment.iter().map(|(name, value)| format!("--env={name}={value}")));
+        words.extend(self.options.environment.list_settings().map(|setting| format!("--env={setting}")));
         words.extend(
-            (!self.secrets.is_empty()).then(|| format!("--env-file={}", find_companion_path(&self.name, "env"))),
+            self.options.secrets.is_set().then(|| format!("--env-file={}", find_companion_path(&self.name, "env"))),
         );
         words.extend(self.list_labels().iter().map(|label| format!("--label={label}")));
 
-        let last_words = [&self.image].into_iter().chain(&self.command).map(|word| quote_word(word));
+        let last_words = [&self.options.image].into_iter().chain(&self.options.command).map(|word| quote_word(word));
         words.iter().map(|word| quote_word(word)).chain(self.list_quoted_options()).chain(last_words).collect()
     }
 
     fn list_labels(&self) -> Vec<String> {
-        let own = (!self.digest.is_empty()).then(|| format!("suil.digest={}", self.digest));
-        self.labels.iter().map(|(name, value)| format!("{name}={value}")).chain(own).collect()
+        let digest = (!self.digest.is_empty()).then(|| format!("suil.digest={}", self.digest));
+        self.options.labels.list_settings().chain(digest).collect()
     }
 
     /// The options for which a quadlet has no key.
     fn list_quoted_options(&self) -> Vec<String> {
-        let user = self.user.iter().map(|user| format!("--user={user}"));
-        let memory = self.memory.iter().map(|memory| format!("--memory={memory}"));
+        let user = self.options.user.iter().map(|user| format!("--user={user}"));
+        let memory = self.options.memory.iter().map(|memory| format!("--memory={memory}"));
         // suil has fetched the image. Without this, a start would look for a missing one.
-        let pull = (self.pull == "never").then(|| "--pull=never".to_owned());
+        let pull = (self.options.pull == PullPolicy::Never).then(|| "--pull=never".to_owned());
         let labels =
-            self.format_secret_labels().map(|_| format!("--label-file={}", find_companion_path(&self.name, "labels")));
+            self.secret_labels.is_set().then(|| format!("--label-file={}", find_companion_path(&self.name, "labels")));
 
         // systemd replaces the variable with any number of words.
         let volumes = self.names_image_volumes.then(|| "$SUIL_VOLUMES".to_owned());
@@ -435,10 +249,6 @@ impl ContainerSpec {
 /// Puts each word on a line of its own.
 fn continue_lines(words: &[String]) -> String {
     words.iter().map(|word| format!(" \\\n    {word}")).collect()
-}
-
-fn join_words(words: &[String]) -> String {
-    words.iter().map(|word| quote_word(word)).collect::<Vec<_>>().join(" ")
 }
 
 /// One word of a command line in a unit file.

@@ -1,93 +1,125 @@
 //! The state of a container on a node, and what a new container of the same name would replace there.
 
+use super::container_attributes::ContainerEngine;
 use super::container_spec::{ContainerSpec, UnitForm};
 use crate::resource::*;
 use suil_base::core::shell;
 
 /// The answer of a node.
+#[derive(Fields)]
 pub(super) struct ContainerState {
-    pub engine: String,
-    pub has_engine: bool,
-    pub form: UnitForm,
-    /// The forms of which the node has a file that suil wrote for this container.
-    pub files: Vec<UnitForm>,
-    /// The state in the words of the program; `missing`, or `unreachable` if its daemon does not run.
-    pub state: String,
-    pub digest: String,
-    pub has_image: bool,
-    /// The name of each volume, with its path in the container.
-    volumes: Vec<(String, String)>,
+    #[field(flatten)]
+    tool: EngineAnswer,
+    pub engine: ContainerEngine,
+    /// The form in which systemd starts the containers of Podman there.
+    form: UnitForm,
+    /// The forms of which the node has a file that suil wrote for this container, with spaces between them.
+    files: String,
+    state: String,
     /// The unit file of a package's service that has the container's name, and runs or is enabled. Otherwise empty.
-    packaged_service: String,
+    packaged_service: Option<String>,
+}
+
+#[derive(Fields)]
+enum EngineAnswer {
+    /// `volumes` has the name of each volume, and then its path in the container.
+    #[field(tool = "yes")]
+    Installed { digest: String, image: bool, volumes: Option<Vec<String>> },
+    #[field(tool = "no")]
+    Missing,
 }
 
 impl ContainerState {
-    pub fn read(facts: &Facts, request: &FactRequest) -> Result<ContainerState, String> {
-        let fields = facts.known_fields(request)?;
-        let text = |name: &str| fields.text(name).unwrap_or_default();
-        let parse = |word: &str| match word {
-            "quadlet" => UnitForm::Quadlet,
-            _ => UnitForm::Service,
-        };
-        // Only Podman reads quadlets.
-        let form = if text("engine") == "docker" { UnitForm::Service } else { parse(&text("form")) };
-        let state = Some(text("state")).filter(|state| !state.is_empty() && state != "absent");
-        let volumes = text("volumes");
-        let volumes = volumes.lines().filter_map(|line| line.split_once(' '));
-        Ok(ContainerState {
-            engine: text("engine"),
-            has_engine: text("tool") != "no",
-            form,
-            files: text("files").split_whitespace().map(parse).collect(),
-            state: state.unwrap_or_else(|| "missing".to_owned()),
-            digest: text("digest"),
-            has_image: text("image") == "yes",
-            volumes: volumes.map(|(name, path)| (name.to_owned(), path.to_owned())).collect(),
-            packaged_service: text("packaged_service"),
-        })
+    pub fn has_engine(&self) -> bool {
+        matches!(self.tool, EngineAnswer::Installed { .. })
+    }
+
+    pub fn has_image(&self) -> bool {
+        matches!(self.tool, EngineAnswer::Installed { image: true, .. })
+    }
+
+    /// Only Podman reads quadlets.
+    pub fn form(&self) -> UnitForm {
+        if self.engine == ContainerEngine::Docker { UnitForm::Service } else { self.form }
+    }
+
+    pub fn list_files(&self) -> Vec<UnitForm> {
+        self.files.split_whitespace().filter_map(UnitForm::from_word).collect()
+    }
+
+    /// The state in the words of the program; `missing`, or `unreachable` if its daemon does not run.
+    pub fn state(&self) -> &str {
+        if ["", "absent"].contains(&self.state.as_str()) { "missing" } else { &self.state }
+    }
+
+    /// The digest of the declaration from which it was started.
+    fn digest(&self) -> &str {
+        if let EngineAnswer::Installed { digest, .. } = &self.tool { digest } else { "" }
+    }
+
+    /// The name of each volume, with its path in the container.
+    fn list_volumes(&self) -> impl Iterator<Item = (&str, &str)> {
+        let lines = if let EngineAnswer::Installed { volumes, .. } = &self.tool { volumes.as_ref() } else { None };
+        lines.into_iter().flatten().filter_map(|line| line.split_once(' '))
     }
 
     pub fn exists(&self) -> bool {
-        self.has_engine && !["missing", "unreachable"].contains(&self.state.as_str())
+        self.has_engine() && !["missing", "unreachable"].contains(&self.state())
+    }
+
+    pub fn runs_as(&self, spec: &ContainerSpec) -> bool {
+        self.state == "running" && self.digest() == spec.digest
+    }
+
+    pub fn simulate_start(&mut self, spec: &ContainerSpec) {
+        self.files = self.form().word().to_owned();
+        self.tool = EngineAnswer::Installed { digest: spec.digest.clone(), image: true, volumes: None };
+        self.engine = spec.engine;
+        self.state = "running".to_owned();
+    }
+
+    pub fn simulate_removal(&mut self) {
+        self.files.clear();
+        self.state = "missing".to_owned();
     }
 
     /// True if another person has made the container. A unit file of suil says nothing: a killed run may have left it.
     fn is_foreign(&self) -> bool {
-        self.exists() && self.digest.is_empty()
+        self.exists() && self.digest().is_empty()
     }
 
     /// Describes the difference from the declaration.
     pub fn describe(&self, spec: &ContainerSpec) -> String {
-        match self.state.as_str() {
-            "running" if self.digest.is_empty() => "not started by suil".to_owned(),
-            "running" if self.digest != spec.digest => "started from an older declaration".to_owned(),
-            "unreachable" => format!("unknown, because {} does not run", self.engine),
+        match self.state() {
+            "running" if self.digest().is_empty() => "not started by suil".to_owned(),
+            "running" if self.digest() != spec.digest => "started from an older declaration".to_owned(),
+            "unreachable" => format!("unknown, because {} does not run", self.engine.word()),
             state => state.to_owned(),
         }
     }
 
-    /// The reason for which suil must not begin to manage the container.
-    pub fn find_refusal(&self, spec: &ContainerSpec) -> Option<Problem> {
-        let refuse = |what: String| Problem::new(format!("container `{}`: {what}", spec.name));
-        if self.files.is_empty() && !self.packaged_service.is_empty() {
-            let what = format!("its service would take the place of {}", self.packaged_service);
-            return Some(refuse(what).help("give the container another name, or stop and disable that service first"));
+    /// Refuses a container that suil must not begin to manage.
+    pub fn check_takeover(&self, container: &dyn Resource, spec: &ContainerSpec) -> Result<(), Problem> {
+        if self.files.is_empty()
+            && let Some(service) = self.packaged_service.as_deref().and_then(non_empty)
+        {
+            let problem = container.problem(&format!("its service would take the place of {service}"));
+            return Err(problem.help("give the container another name, or stop and disable that service first"));
         }
-        let (volume, path) = self.list_unnamed_volumes().find(|(_, path)| spec.find_volume_at(path).is_none())?;
+
+        let lost = self.list_unnamed_volumes().find(|(_, path)| spec.find_volume_at(path).is_none());
+        let Some((volume, path)) = lost.filter(|_| self.is_foreign()) else { return Ok(()) };
         // Podman removes such a volume with the last container, also with one that names it. So the help is to copy it.
-        self.is_foreign().then(|| {
-            refuse(format!("it would start without the data that the present one has in {path}"))
-                .note(format!("that is the volume {volume}, which has no name of its own"))
-                .help(format!(
-                    "copy the data with `{} cp`, and add its new folder for {path} to `volumes`",
-                    self.engine
-                ))
-        })
+        let engine = self.engine.word();
+        Err(container
+            .problem(&format!("it would start without the data that the present one has in {path}"))
+            .note(format!("that is the volume {volume}, which has no name of its own"))
+            .help(format!("copy the data with `{engine} cp`, and add its new folder for {path} to `volumes`")))
     }
 
     /// Such a volume is new and empty for each new container, and Podman removes the old one.
-    pub fn list_unnamed_volumes(&self) -> impl Iterator<Item = &(String, String)> {
-        self.volumes.iter().filter(|(name, _)| name.len() == 64 && name.chars().all(|c| c.is_ascii_hexdigit()))
+    pub fn list_unnamed_volumes(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.list_volumes().filter(|(name, _)| name.len() == 64 && name.chars().all(|c| c.is_ascii_hexdigit()))
     }
 
     /// The changes that move the data of suil's own container into named volumes, before the container stops.
@@ -99,7 +131,7 @@ impl ContainerState {
 
             changes.push(ResourceChange {
                 title: format!("move the data in {path} of the container {container} into the volume {name}"),
-                action: OperationAction::call("container_move_volume", [self.engine.as_str(), volume, &name]),
+                action: OperationAction::call("container_move_volume", [self.engine.word(), volume, &name]),
                 undo: Undo::needless(),
                 ..ResourceChange::default()
             });
@@ -109,17 +141,17 @@ impl ContainerState {
 
     /// Names the volumes of the image whose place an entry of `volumes` takes.
     pub fn describe_left_volumes(&self, spec: &ContainerSpec) -> Vec<(&'static str, String)> {
-        let is_left = |(name, path): &&(String, String)| {
+        let is_left = |(name, path): &(&str, &str)| {
             *name == name_image_volume(&spec.name, path)
-                && spec.find_volume_at(path).is_some_and(|source| source != name)
+                && spec.find_volume_at(path).is_some_and(|source| source != *name)
         };
-        let left = self.volumes.iter().filter(is_left);
+        let left = self.list_volumes().filter(is_left);
         left.map(|(name, path)| ("keeps", format!("the present data of {path} in the volume {name}, unused"))).collect()
     }
 
     /// The change that keeps a container of another person under another name.
     pub fn set_aside(&self, name: &str) -> Option<ResourceChange> {
-        let words = [self.engine.as_str(), name, &format!("{name}-before-suil")];
+        let words = [self.engine.word(), name, &format!("{name}-before-suil")];
         let bring_back = UndoScript::new(format!("container_bring_back {}", shell::join(words)), ScriptTurn::Late);
         self.is_foreign().then(|| ResourceChange {
             title: format!("stop the container {name} that suil did not start, and keep it as {name}-before-suil"),

@@ -2,7 +2,7 @@
 //! the health checks judge it.
 
 use super::service::{KIND, UnitState};
-use crate::resource::{FactAnswer, Facts};
+use crate::resource::{FactRequest, Facts};
 
 /// Copies the states of all units.
 pub fn keep_unit_states(planned: &Facts, facts: &mut Facts) {
@@ -26,12 +26,7 @@ pub fn overlook_crashes(planned: &Facts, facts: &mut Facts, is_restarted: impl F
 
 /// Forgets the earlier crashes of the units that the run has not restarted.
 pub fn overlook_restarts(facts: &mut Facts, is_restarted: impl Fn(&str) -> bool) {
-    for (request, answer) in facts.answers.iter_mut().filter(|(request, _)| request.kind == KIND.name) {
-        if let FactAnswer::Known(fields) = answer
-            && fields.text("restarts").is_some()
-            && !request.args.iter().any(|unit| is_restarted(unit))
-        {
-            fields.set("restarts", "");
-        }
-    }
+    let is_meant =
+        |request: &FactRequest| request.kind == KIND.name && !request.args.iter().any(|unit| is_restarted(unit));
+    facts.simulate_each(is_meant, |_, state: &mut UnitState| state.restarts = None);
 }

@@ -1,8 +1,42 @@
 //! A cron job from its attributes, and its text for `/etc/cron.d`.
 
 use super::cron_schedule::check_schedule;
-use crate::resource::ResourceAttributes;
+use crate::resource::{Attributes, ContentSource, Ensure, GivenAttribute, ResourceAttributes};
 use suil_base::core::{Problem, shell};
+
+#[derive(Attributes)]
+pub(super) struct CronAttributes {
+    /// Five fields such as `"30 3 * * *"`, or a word such as `"@daily"`.
+    #[attribute(required_when = "without a whole file", read = GivenAttribute::line)]
+    schedule: Option<String>,
+    /// A shell command on one line.
+    #[attribute(shown_as = Code, required_when = "without a whole file", read = GivenAttribute::line)]
+    pub command: Option<String>,
+    /// The user who runs the command.
+    #[attribute(default = "root", read = read_user)]
+    pub user: String,
+    /// Variables as `NAME=value`, such as `MAILTO=ops@example.com`.
+    #[attribute(read = GivenAttribute::lines)]
+    pub environment: Option<Vec<String>>,
+    /// The text of the whole file, instead of `schedule` and `command`.
+    #[attribute(name = "content")]
+    _content: Option<String>,
+    #[attribute(flatten)]
+    _source: ContentSource,
+    /// `absent` removes the job.
+    pub ensure: Ensure,
+    /// Writes the job as Ansible would for this `name`.
+    #[attribute(read = GivenAttribute::line, for_stock_modules)]
+    pub ansible_name: Option<String>,
+    /// The job's `cron_file` in Ansible.
+    #[attribute(read = GivenAttribute::line, for_stock_modules)]
+    pub ansible_file: Option<String>,
+}
+
+/// A whole file names its own users.
+fn read_user(given: &GivenAttribute<'_>) -> Result<String, Problem> {
+    if given.from.content.is_some() { given.text_or_number() } else { given.account() }
+}
 
 /// Variables that cron itself reads, so they must stay in its file.
 const SETTINGS_OF_CRON: &[&str] = &["MAILTO", "MAILFROM", "SHELL", "HOME", "CRON_TZ"];
@@ -33,27 +67,29 @@ pub(super) fn find_script_path(job: &str) -> String {
 }
 
 impl CronJob {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<CronJob, Problem> {
+    pub fn read(from: &ResourceAttributes<'_>, attributes: &CronAttributes) -> Result<CronJob, Problem> {
         let missing = |key: &str| from.attribute_problem(key, "is missing");
-        let schedule = from.line("schedule")?.ok_or_else(|| {
+        let schedule = attributes.schedule.clone().ok_or_else(|| {
             missing("schedule").expected("expected five fields such as `30 3 * * *`, or a word such as `@daily`")
         })?;
         check_schedule(&schedule)
             .map_err(|expected| from.attribute_problem("schedule", &format!("is `{schedule}`")).expected(expected))?;
 
-        let command =
-            from.line("command")?.ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
+        let command = attributes
+            .command
+            .clone()
+            .ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
 
         // cron would take the first word as the user, and run the others.
-        let user = from.account("user")?.unwrap_or_else(|| "root".to_owned());
+        let user = attributes.user.clone();
         if user.contains(char::is_whitespace) {
             return Err(from
                 .attribute_problem("user", &format!("is `{user}`"))
                 .expected("expected a name without spaces"));
         }
 
-        let settings = from.lines("environment")?;
-        let variables = settings.iter().enumerate().map(|(index, setting)| CronVariable::read(from, index, setting));
+        let settings = attributes.environment.iter().flatten();
+        let variables = settings.enumerate().map(|(index, setting)| CronVariable::read(from, index, setting));
         Ok(CronJob { schedule, user, command, variables: variables.collect::<Result<_, _>>()? })
     }
 
@@ -67,8 +103,11 @@ impl CronJob {
             let ends_in_space = variable.value.ends_with([' ', '\t']) && !variable.name.ends_with(' ');
             (variable.is_secret || ends_in_space) && is_of_shell && !SETTINGS_OF_CRON.contains(&name)
         };
-        let exports: String =
-            self.variables.extract_if(.., is_moved).map(|variable| variable.format_export()).collect();
+        let exports: String = self
+            .variables
+            .extract_if(.., is_moved)
+            .map(|variable| format_export(&variable.name, &variable.quoted) + "\n")
+            .collect();
         if exports.is_empty() && !from.secrets.has("command") && self.fits_crontab() {
             return None;
         }
@@ -113,13 +152,13 @@ impl CronVariable {
         let is_secret = from.secrets.has_item("environment", &index.to_string());
         Ok(CronVariable { name: name.to_owned(), value: value.to_owned(), quoted, is_secret })
     }
+}
 
-    /// The line of a script that sets the value which cron would set.
-    fn format_export(&self) -> String {
-        let quoted = self.quoted.trim();
-        let value = ['"', '\''].into_iter().find_map(|quote| quoted.strip_prefix(quote)?.strip_suffix(quote));
-        format!("export {}={}\n", self.name.trim(), shell::quote(value.unwrap_or(quoted)))
-    }
+/// The shell command that sets the value which cron would set.
+pub(super) fn format_export(name: &str, quoted: &str) -> String {
+    let quoted = quoted.trim();
+    let value = ['"', '\''].into_iter().find_map(|quote| quoted.strip_prefix(quote)?.strip_suffix(quote));
+    format!("export {}={}", name.trim(), shell::quote(value.unwrap_or(quoted)))
 }
 
 /// People write `date +\%F` for cron, which removes that backslash.

@@ -1,7 +1,7 @@
 //! A cron job for the cron of BusyBox (Alpine). It does not read `/etc/cron.d`, so the job is a marked line in the file of
 //! its user.
 
-use crate::resource::fact_simulation::simulate_answer;
+use super::cron_job::format_export;
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -10,6 +10,12 @@ use suil_base::core::shell;
 pub(crate) struct CrontabJob {
     pub user: String,
     pub line: String,
+}
+
+#[derive(Fields)]
+struct CrontabFact {
+    /// The lines of the job in the files of all users, each after its user and a tab.
+    lines: String,
 }
 
 impl CrontabJob {
@@ -21,12 +27,10 @@ impl CrontabJob {
         let mut settings = String::new();
         for setting in environment {
             let (name, value) = setting.split_once('=').unwrap_or((setting, ""));
-            let (name, value) = (name.trim(), value.trim());
-            if name == "MAILTO" {
+            if name.trim() == "MAILTO" {
                 return Err("it has no `MAILTO`".to_owned());
             }
-            let quoted = ['"', '\''].into_iter().find_map(|quote| value.strip_prefix(quote)?.strip_suffix(quote));
-            settings.push_str(&format!("export {name}={}; ", shell::quote(quoted.unwrap_or(value))));
+            settings += &(format_export(name, value) + "; ");
         }
         let line = format!("{} {settings}{command}\n", translate_schedule(schedule)?);
         Ok(CrontabJob { user: user.to_owned(), line })
@@ -71,7 +75,7 @@ fn translate_sunday(part: &str) -> Result<String, String> {
 }
 
 pub(crate) fn request_crontab_job(name: &str) -> FactRequest {
-    FactRequest::new("crontab_job", [name])
+    FactRequest::typed::<CrontabFact>("crontab_job", [name])
 }
 
 /// Compares the job with the files of all users. `job`: `None` if there should be none.
@@ -84,46 +88,36 @@ pub(crate) fn compare_crontab_job(
     facts: &Facts,
 ) -> Result<Vec<ResourceChange>, Problem> {
     let name = resource.name();
-    let fields = facts
-        .known_fields(&request_crontab_job(name))
-        .map_err(|words| path::unknown_state_problem(resource, &words))?;
-    let found = Some(fields.text("lines").unwrap_or_default().trim_end().to_owned()).filter(|lines| !lines.is_empty());
+    let fact: CrontabFact = facts.require(resource, &request_crontab_job(name))?;
+    let found = non_empty(fact.lines.trim_end()).map(str::to_owned);
     let wanted = job.map(CrontabJob::to_fact);
     if found == wanted {
         return Ok(Vec::new());
     }
+
     let verb = match (&found, &wanted) {
         (None, _) => OperationVerb::Create,
         (_, None) => OperationVerb::Remove,
         _ => OperationVerb::Change,
     };
-    let show = |lines: String| lines.replace('\t', ": ");
-    let (title, script) = match job {
-        Some(job) => (
-            format!("write the cron job {name} of {}", job.user),
-            format!("crontab_set {name} {} \"$1\"\n", shell::quote(&job.user)),
-        ),
-        None => (format!("remove the cron job {name}"), format!("crontab_set {name}\n")),
+    let (title, action) = match job {
+        Some(job) => {
+            let script = format!("crontab_set {name} {} \"$1\"\n", shell::quote(&job.user));
+            let action =
+                OperationAction::script(script).with_upload(FileContent::Bytes(job.line.as_bytes().into()), None);
+            (format!("write the cron job {name} of {}", job.user), action)
+        }
+        None => (format!("remove the cron job {name}"), OperationAction::script(format!("crontab_set {name}\n"))),
     };
-    let content = job.map(|job| FileContent::Bytes(job.line.as_bytes().into()));
-    Ok(vec![ResourceChange {
-        verb,
-        title,
-        // The node finds the crontabs, and saves them.
-        undo: Undo::needless(),
-        diff: ResourceDiff::default().attribute("crontab", found.map(show), wanted.map(show)),
-        action: OperationAction {
-            uploads: content.into_iter().map(|content| FileUpload { content, beside: None }).collect(),
-            ..OperationAction::script(script)
-        },
-        ..ResourceChange::default()
-    }])
+
+    let [before, after] = [found, wanted].map(|lines| lines.map(|lines| lines.replace('\t', ": ")));
+    let diff = ResourceDiff::of("crontab", before.as_deref(), after.as_deref());
+    // The node finds the crontabs, and saves them.
+    Ok(vec![ResourceChange { verb, title, diff, action, undo: Undo::needless(), ..ResourceChange::default() }])
 }
 
 pub(crate) fn simulate_crontab_job(name: &str, job: Option<&CrontabJob>, facts: &mut Facts) {
-    simulate_answer(facts, &request_crontab_job(name), &[], |fields| {
-        fields.set("lines", job.map(CrontabJob::to_fact).unwrap_or_default());
-    });
+    facts.put(&request_crontab_job(name), &CrontabFact { lines: job.map(CrontabJob::to_fact).unwrap_or_default() });
 }
 
 #[cfg(test)]

@@ -1,7 +1,7 @@
 //! A service of a package that only the package tool keeps on the node. A prune turns it off, and it returns when the data needs its
 //! package again. The package's own scripts do neither, because the package stays installed.
 
-use super::service::{self, UnitState};
+use super::service::{self, ServiceStates, UnitState};
 use crate::common_methods;
 use crate::resource::node_memory::ManagedList;
 use crate::resource::*;
@@ -71,11 +71,8 @@ impl DormantService {
             Turn::On(dormant) => (true, dormant.was_enabled),
         };
 
-        let mut attributes = PlainValue::from_iter([("running", PlainValue::Bool(is_on))]);
-        if changes_link {
-            attributes.set("enabled", is_on);
-        }
-        build_resource(service::KIND.name, self.name(), &attributes, None, None).ok()
+        let states = ServiceStates { running: Some(is_on), enabled: changes_link.then_some(is_on), masked: None };
+        states.build_service(self.name(), None).ok()
     }
 }
 

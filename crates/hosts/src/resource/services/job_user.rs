@@ -1,12 +1,25 @@
 //! Checks the user of a cron job, a timer or a command. cron ignores a whole file that names an unknown user.
 
-use crate::resource::files::path::add_place;
-use crate::resource::{Effect, FactRequest, Facts, PlannedEffects, Resource};
+use crate::resource::{Choice, Effect, FactRequest, Facts, Fields, PlannedEffects, Resource};
 use suil_base::core::Problem;
+
+#[derive(Fields)]
+struct AccountFact {
+    account: Presence,
+}
+
+/// Whether a node has what a job needs.
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+pub(super) enum Presence {
+    Present,
+    Missing,
+    /// A directory service gave no answer.
+    Unsure,
+}
 
 /// Asks whether the node has a user, in its own files or in a directory service.
 pub fn request_account(user: &str) -> FactRequest {
-    FactRequest::new("account", [user])
+    FactRequest::typed::<AccountFact>("account", [user])
 }
 
 /// Checks that the node has `user`, or that the user is created before the job.
@@ -14,14 +27,15 @@ pub fn request_account(user: &str) -> FactRequest {
 /// # Errors
 /// The job could never run.
 pub fn check_job_user(job: &dyn Resource, user: &str, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
-    let state = facts.known_fields(&request_account(user)).ok().and_then(|fields| fields.text("account"));
+    let is_missing =
+        facts.read(&request_account(user)).is_ok_and(|fact: AccountFact| fact.account == Presence::Missing);
     let comes = effects.has(&Effect::User(user.to_owned())) || effects.any_package();
-    if state.as_deref() != Some("missing") || comes {
+    if !is_missing || comes {
         return Ok(());
     }
-    let what =
-        format!("{} `{}`: user `{user}` does not exist on the node, so it would never run", job.kind(), job.name());
-    Err(add_place(job, Problem::new(what)).help(format!("declare `user {user}` before it, or use another user")))
+
+    let problem = job.problem(&format!("user `{user}` does not exist on the node, so it would never run"));
+    Err(problem.help(format!("declare `user {user}` before it, or use another user")))
 }
 
 /// The users in the lines of a file for /etc/cron.d, except root.

@@ -2,6 +2,7 @@
 
 pub(super) mod ansible_jobs;
 pub(super) mod container;
+mod container_attributes;
 mod container_spec;
 mod container_state;
 pub mod crashing_units;
@@ -13,12 +14,16 @@ pub mod dormant_service;
 pub(super) mod job_user;
 mod private_file;
 pub mod service;
+mod service_attributes;
 pub mod service_files;
 pub(super) mod service_guard;
 pub(super) mod service_readiness;
 pub(super) mod service_settings;
+mod service_steps;
 pub(super) mod timer;
+mod timer_attributes;
 mod timestamp;
 pub(crate) mod unit;
 pub(crate) mod unit_change;
+mod unit_state;
 mod unit_text;

@@ -15,11 +15,11 @@ impl PrivateFile {
         owner: &str,
         text: Option<String>,
     ) -> Result<PrivateFile, Problem> {
-        let values = match text {
-            Some(text) => vec![("content", text.into()), ("owner", owner.into()), ("mode", "0600".into())],
-            None => vec![("ensure", PlainValue::from("absent"))],
+        let values = match &text {
+            Some(text) => PlainValue::from_texts([("content", text.as_str()), ("owner", owner), ("mode", "0600")]),
+            None => PlainValue::from_texts([("ensure", "absent")]),
         };
-        build_resource("file", path, &PlainValue::from_iter(values), None, from.place).map(PrivateFile)
+        build_resource("file", path, &values, None, from.place).map(PrivateFile)
     }
 
     pub fn find_wanted(&self) -> Option<&Arc<dyn Resource>> {

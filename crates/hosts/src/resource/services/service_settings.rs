@@ -1,7 +1,6 @@
 //! The way in which the program of a service prints its settings, for the plan of a takeover.
 
-use crate::resource::ResourceAttributes;
-use suil_base::core::Problem;
+use crate::resource::*;
 
 #[derive(Clone, Debug, Default)]
 pub struct ServiceSettings {
@@ -24,21 +23,45 @@ impl ServiceSettings {
     pub fn is_declared(&self) -> bool {
         self.read.is_some() || !self.given.is_empty()
     }
+}
 
-    /// # Errors
-    /// An attribute has the wrong type.
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<ServiceSettings, Problem> {
-        let given = from.lines("given_settings")?;
-        let (are_public, public_names) = match from.boolean("public_settings") {
-            Ok(are_public) => (are_public.unwrap_or(false), Vec::new()),
-            Err(_) => (false, from.lines("public_settings")?),
-        };
-        Ok(ServiceSettings {
-            are_public,
-            public_names,
-            read: from.text("settings")?,
-            given,
-            help: from.line("settings_help")?,
+#[derive(Attributes)]
+struct SettingsAttributes {
+    /// A script that prints one setting's name and value per line, for the preview of a takeover.
+    #[attribute(shown_as = Code, for_stock_modules)]
+    settings: Option<String>,
+    /// The settings that the data sets; `*` is a wildcard, and `ports` covers the listening ports.
+    #[attribute(read = GivenAttribute::lines, for_stock_modules)]
+    given_settings: Vec<String>,
+    /// Advice to show when a takeover needs consent.
+    #[attribute(read = GivenAttribute::line, for_stock_modules)]
+    settings_help: Option<String>,
+    /// `yes` if `settings` prints no secret, or a list of the settings that a plan may name.
+    #[attribute(shown_as = Any, default = "no", for_stock_modules)]
+    public_settings: Option<PublicSettings>,
+}
+
+#[derive(Default)]
+struct PublicSettings {
+    are_all: bool,
+    names: Vec<String>,
+}
+
+impl AttributeValue for PublicSettings {
+    fn read(given: &GivenAttribute<'_>) -> Result<PublicSettings, Problem> {
+        Ok(match given.value.as_bool() {
+            Some(are_all) => PublicSettings { are_all, names: Vec::new() },
+            None => PublicSettings { are_all: false, names: given.lines()? },
         })
+    }
+}
+
+impl Attributes for ServiceSettings {
+    const TABLE: &'static [Attribute] = SettingsAttributes::TABLE;
+
+    fn read(from: &ResourceAttributes<'_>) -> Result<ServiceSettings, Problem> {
+        let SettingsAttributes { settings, given_settings, settings_help, public_settings } = Attributes::read(from)?;
+        let PublicSettings { are_all: are_public, names: public_names } = public_settings.unwrap_or_default();
+        Ok(ServiceSettings { read: settings, given: given_settings, help: settings_help, are_public, public_names })
     }
 }

@@ -3,10 +3,10 @@
 
 use super::job_user::{check_job_user, request_account};
 use super::private_file::PrivateFile;
-use super::unit_text::{format_unit_value, quote_text};
-use super::{service, unit};
+use super::service::{self, ServiceStates, UnitState};
+use super::timer_attributes::{TimerAttributes, find_command_path};
+use super::unit::{self, build_unit};
 use crate::common_methods;
-use crate::resource::AttributeType::{Code, Flag, Text, Texts};
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "timer",
     purpose: "Runs a command on a schedule, with a systemd timer.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the name for the units `NAME.timer` and `NAME.service`" },
-    attributes: ATTRIBUTES,
+    attributes: TimerAttributes::TABLE,
     build,
     join: None,
     facts: &[],
@@ -26,23 +26,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::ensure("`absent` removes the timer and its service"),
-    Code.named("command", "a shell command on one line").required(),
-    Texts.named("on_calendar", "when to run, as in systemd.time(7): for example `daily` or `Mon 03:00`"),
-    Text.named("on_boot", "how long after a boot to run, such as `5min`"),
-    Text.named("every", "the interval between two runs, such as `1h`"),
-    Text.named("user", "the user who runs the command").if_omitted("root"),
-    Text.named("description", "the description that `systemctl` shows").if_omitted("the timer's name"),
-    Flag.named("persistent", "`yes` catches up on a run that was missed while the node was off").defaults_to("no"),
-    Text.named("random_delay", "the longest random delay before each run, such as `10min`"),
-    Flag.named("enabled", "`no` stops and disables the timer").defaults_to("yes"),
-];
-
-/// Without a first run, `every` would never be due. A time that has passed since the boot is due once, when the timer starts.
-/// By default, systemd may delay each run by a minute.
-const FIRST_RUN: &str = "OnBootSec=1s\nAccuracySec=1s";
-/// Releases before 0.3.0 may have written this instead, which runs the job at each reload of systemd.
+/// Releases before 0.3.0 may have written this as the first run, which runs the job at each reload of systemd.
 const REPEATED_FIRST_RUN: &str = "\nOnActiveSec=0\n";
 
 #[derive(Clone, Debug)]
@@ -76,144 +60,43 @@ fn find_footprint(name: &str) -> Footprint {
     Footprint { paths, units, reach: Reach::Unit(service::add_suffix(name)) }
 }
 
-/// systemd reads this file as root, and ignores it as a unit.
-fn find_command_path(name: &str) -> String {
-    unit::find_unit_path(&format!("{name}.service.env"))
-}
-
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let name = from.name.strip_suffix(".timer").unwrap_or(from.name);
     let (service, timer) = (format!("{name}.service"), format!("{name}.timer"));
-    let make = |kind: &str, name: &str, values: PlainValue| {
-        build_resource::build_resource(kind, name, &values, None, from.place)
-    };
-    let present = from.present()?;
-    let user = from.account("user")?.filter(|user| present && !user.bytes().all(|b| b.is_ascii_digit()));
-    let unit = |content: String| PlainValue::from_iter([("content", PlainValue::from(content))]);
+    let attributes = TimerAttributes::read(from)?;
+    let present = attributes.ensure.is_present();
 
     let mut timer_file = None;
     let parts = if present {
-        let timer_unit = unit(format_timer_unit(from, name)?);
-        timer_file = Some(unit::build_root_file(from, &unit::find_unit_path(&timer), None, &timer_unit)?);
-
-        let enabled = from.boolean("enabled")?.unwrap_or(true);
-        let states =
-            PlainValue::from_iter([("running", PlainValue::from(enabled)), ("enabled", PlainValue::from(enabled))]);
+        let timer_text = attributes.format_timer_unit(from, name)?;
+        let content = PlainValue::from_texts([("content", timer_text.as_str())]);
+        timer_file = Some(unit::build_root_file(from, &unit::find_unit_path(&timer), None, &content)?);
         vec![
-            make("unit", &service, unit(format_service_unit(from, name)?))?,
-            make("unit", &timer, timer_unit)?,
-            make("service", &timer, states)?,
+            build_unit(from, &service, Some(&attributes.format_service_unit(from, name)?))?,
+            build_unit(from, &timer, Some(&timer_text))?,
+            ServiceStates::from_switch(attributes.enabled).build_service(&timer, from.place)?,
         ]
     } else {
-        let absent = || PlainValue::from_iter([("ensure", PlainValue::from("absent"))]);
-        vec![make("unit", &timer, absent())?, make("unit", &service, absent())?]
+        vec![build_unit(from, &timer, None)?, build_unit(from, &service, None)?]
     };
 
-    let schedule = match ["every", "on_boot"].map(|key| from.value(key).is_some()) {
-        [true, _] => ScheduleKind::Interval,
-        [false, true] => ScheduleKind::Boot,
-        [false, false] => ScheduleKind::Calendar,
-    };
-    let first_run = match from.line("on_boot")? {
-        Some(span) => Some(format!("at once, if the node has been up for {span}")),
-        None => (schedule == ScheduleKind::Interval).then(|| "at once".to_owned()),
-    };
-    let secret_command = if present && from.secrets.has("command") { from.line("command")? } else { None };
+    let secret_command = attributes.command.filter(|_| present && from.secrets.has("command"));
     let variable =
         secret_command.map(|text| format!("SUIL_JOB=\"{}\"\n", text.replace('\\', "\\\\").replace('"', "\\\"")));
     let command_file = PrivateFile::build(from, &find_command_path(name), "root", variable)?;
 
+    let schedule = match (&attributes.every, &attributes.on_boot) {
+        (Some(_), _) => ScheduleKind::Interval,
+        (None, Some(_)) => ScheduleKind::Boot,
+        (None, None) => ScheduleKind::Calendar,
+    };
+    let first_run = match attributes.on_boot {
+        Some(span) => Some(format!("at once, if the node has been up for {span}")),
+        None => (schedule == ScheduleKind::Interval).then(|| "at once".to_owned()),
+    };
+    let user = attributes.user.filter(|user| present && !user.bytes().all(|b| b.is_ascii_digit()));
     let common = from.common(name)?;
     Ok(Arc::new(TimerResource { common, command_file, parts, user, timer_file, schedule, first_run }))
-}
-
-fn format_service_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
-    let command = from.line("command")?.filter(|command| !command.trim().is_empty());
-    let Some(command) = command else {
-        return Err(from.attribute_problem("command", "is missing").expected("expected `command = \"…\"`"));
-    };
-    let description = format_description(from, name)?;
-    let user = from.account("user")?.map(|user| format_unit_value(from, "user", &user)).transpose()?;
-    let user = user.map(|user| format!("User={user}\n")).unwrap_or_default();
-
-    // systemd has no pipes, so a shell gets the command unchanged. All users can read its arguments, but not its variables.
-    let start = if from.secrets.has("command") {
-        let evaluation = quote_text(r#"eval "unset SUIL_JOB; $SUIL_JOB""#);
-        format!("EnvironmentFile={}\nExecStart=/bin/sh -c {evaluation}", find_command_path(name).replace('%', "%%"))
-    } else {
-        format!("ExecStart=/bin/sh -c {}", quote_text(&command))
-    };
-    Ok(format!("[Unit]\nDescription={description}\n\n[Service]\nType=oneshot\n{user}{start}\n"))
-}
-
-fn format_description(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
-    format_unit_value(from, "description", from.text("description")?.as_deref().unwrap_or(name))
-}
-
-/// The units of systemd.time(7), longest names first.
-const TIME_UNITS: &[&str] = &[
-    "seconds", "second", "sec", "minutes", "minute", "min", "months", "month", "msec", "usec", "hours", "hour", "hr",
-    "days", "day", "weeks", "week", "years", "year", "us", "µs", "μs", "ms", "s", "m", "h", "d", "w", "M", "y",
-];
-
-/// True if systemd accepts a time span such as `1h 30min`. It ignores an invalid one, and the timer would run once or
-/// never.
-fn is_time_span(text: &str) -> bool {
-    let mut rest = text.trim();
-    if rest.is_empty() {
-        return false;
-    }
-    while !rest.is_empty() {
-        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
-        if after.len() == rest.len() {
-            return false;
-        }
-        let after = after.trim_start();
-        let word = after.split(|c: char| c.is_ascii_digit() || c.is_whitespace()).next().unwrap_or_default();
-        if !word.is_empty() && !TIME_UNITS.contains(&word) {
-            return false;
-        }
-        rest = after.get(word.len()..).unwrap_or_default().trim_start();
-    }
-    true
-}
-
-fn format_timer_unit(from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {
-    for key in ["every", "on_boot", "random_delay"] {
-        if let Some(span) = from.line(key)?.filter(|span| !is_time_span(span)) {
-            return Err(from
-                .attribute_problem(key, &format!("is `{}`", span.escape_debug()))
-                .expected("expected a time span such as `90s`, `5min` or `1h 30min`"));
-        }
-    }
-    let mut times = String::new();
-    for when in from.list("on_calendar")?.unwrap_or_default() {
-        times.push_str(&format!("OnCalendar={}\n", format_unit_value(from, "on_calendar", &when)?));
-    }
-    if let Some(after) = from.line("on_boot")? {
-        times.push_str(&format!("OnBootSec={after}\n"));
-    }
-    if let Some(every) = from.line("every")? {
-        times.push_str(&format!("OnUnitActiveSec={every}\n"));
-        if from.value("on_boot").is_none() {
-            times.push_str(&format!("{FIRST_RUN}\n"));
-        }
-    }
-    if times.is_empty() {
-        return Err(from
-            .problem("it has no schedule")
-            .expected("expected one of `on_calendar = \"daily\"`, `every = \"1h\"` and `on_boot = \"5min\"`"));
-    }
-    // A persistent timer skips its run after the boot, and `every` would then have nothing to count from. That run catches up anyway.
-    let runs_after_boot = from.value("every").or(from.value("on_boot")).is_some();
-    if from.boolean("persistent")?.unwrap_or(false) && !runs_after_boot {
-        times.push_str("Persistent=true\n");
-    }
-    if let Some(delay) = from.line("random_delay")? {
-        times.push_str(&format!("RandomizedDelaySec={delay}\n"));
-    }
-    let description = format_description(from, name)?;
-    Ok(format!("[Unit]\nDescription={description}\n\n[Timer]\n{times}\n[Install]\nWantedBy=timers.target\n"))
 }
 
 fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
@@ -223,11 +106,7 @@ fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
 fn build_revival(timer: &str) -> ResourceChange {
     ResourceChange {
         title: format!("schedule the next run of {timer}"),
-        diff: ResourceDiff::default().attribute(
-            "next run",
-            Some("never".to_owned()),
-            Some("after its interval".to_owned()),
-        ),
+        diff: ResourceDiff::of("next run", Some("never"), Some("after its interval")),
         action: OperationAction::call("restart_timer_without_run", [timer]),
         undo: Undo::needless(),
         ..ResourceChange::default()
@@ -262,20 +141,20 @@ impl TimerResource {
         };
 
         let timer = format!("{}.timer", self.name());
+        let function = if has_new_calendar { "reschedule_timer" } else { "restart_timer_without_run" };
+        let is_rescheduled = has_new_calendar || has_new_times;
         let mut changes = file.compare(facts, effects, false)?;
         for change in &mut changes {
             change.brings.clear();
 
             // Any reload by an earlier operation would run the job.
             change.traits.goes_first = has_repeated_run;
-            if has_new_calendar {
-                change.action.surround("", &(shell::join(["reschedule_timer", &timer]) + "\n"));
-            } else if has_new_times {
-                change.action.surround("", &(shell::join(["restart_timer_without_run", &timer]) + "\n"));
+            if is_rescheduled {
+                change.action.surround("", &(shell::join([function, &timer]) + "\n"));
             }
         }
 
-        if !has_new_calendar && !has_new_times {
+        if !is_rescheduled {
             changes.push(unit::build_reload(&timer));
         }
         Ok(changes)
@@ -310,8 +189,8 @@ impl Resource for TimerResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let timer_name = format!("{}.timer", self.name());
-        let found = service::UnitState::read(facts, &timer_name).unwrap_or_default();
-        if found.is_openrc && !self.texts().is_empty() {
+        let found = UnitState::read(facts, &timer_name).unwrap_or_default();
+        if found.is_openrc() && !self.texts().is_empty() {
             return Err(unit::build_openrc_problem(self, "a `cron` job"));
         }
         if let Some(user) = &self.user {
@@ -351,10 +230,7 @@ impl Resource for TimerResource {
                 }
             }
 
-            if !changes.is_empty() {
-                effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
-                part.simulate(&mut facts);
-            }
+            unit::assume_changes(&**part, &changes, &mut facts, &mut effects);
             all.extend(changes);
         }
         all = self.command_file.order_changes(command_changes, all);
@@ -370,21 +246,6 @@ impl Resource for TimerResource {
         self.command_file.simulate(facts);
         for part in &self.parts {
             part.simulate(facts);
-        }
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::is_time_span;
-
-    #[test]
-    fn a_time_span_that_systemd_would_ignore_is_refused() {
-        for good in ["1h", "90", "1h 30min", "1h30min", "2 h", "0", "1.5h", "5M", "3 weeks 2 days", "55s500ms"] {
-            assert!(is_time_span(good), "{good}");
-        }
-        for bad in ["", "5x", "h", "1 hourly", "daily", "-5min", "1h,5m", "5 Min", "1h and"] {
-            assert!(!is_time_span(bad), "{bad}");
         }
     }
 }

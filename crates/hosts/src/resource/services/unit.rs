@@ -1,8 +1,7 @@
 //! `unit`: a systemd unit file in /etc/systemd/system, or a quadlet in /etc/containers/systemd, from which Podman
 //! generates a unit. systemd reloads its units after a change.
 
-use super::service;
-use crate::resource::AttributeType::Text;
+use super::service::{self, UnitState};
 use crate::resource::files::path;
 use crate::resource::*;
 use crate::{common_methods, file_content_methods};
@@ -15,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
         placeholder: "NAME",
         meaning: "a unit such as `app.service`, or a drop-in such as `app.service.d/limits.conf`",
     },
-    attributes: ATTRIBUTES,
+    attributes: UnitAttributes::TABLE,
     build,
     join: None,
     facts: &[],
@@ -30,13 +29,29 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("content", "the text of the unit file").required_when("without `source` or `template`"),
-    Attribute::SOURCE,
-    Attribute::TEMPLATE,
-    Attribute::ensure("`absent` removes the unit file"),
-    Attribute::FILE_MODE,
-];
+#[derive(Attributes)]
+struct UnitAttributes {
+    /// The text of the unit file.
+    #[attribute(required_when = "without `source` or `template`")]
+    content: Option<String>,
+    #[attribute(flatten)]
+    _source: ContentSource,
+    /// `absent` removes the unit file.
+    ensure: Ensure,
+    #[attribute(flatten)]
+    _mode: ModeOfFile,
+}
+
+/// The unit's `file` reads `mode`, and reports a wrong one.
+struct ModeOfFile;
+
+impl Attributes for ModeOfFile {
+    const TABLE: &'static [Attribute] = FilePermissions::TABLE;
+
+    fn read(_from: &ResourceAttributes<'_>) -> Result<ModeOfFile, Problem> {
+        Ok(ModeOfFile)
+    }
+}
 
 pub const FOLDER: &str = "/etc/systemd/system";
 const QUADLET_FOLDER: &str = "/etc/containers/systemd";
@@ -52,9 +67,14 @@ const QUADLETS: &[(&str, &str)] = &[
     ("build", "-build"),
 ];
 
+/// The name of the unit, and for a drop-in the name of its file.
+fn split_drop_in(name: &str) -> (&str, Option<&str>) {
+    name.split_once(".d/").map_or((name, None), |(unit, file)| (unit, Some(file)))
+}
+
 /// The path of a unit file, a drop-in or a quadlet.
 pub fn find_unit_path(name: &str) -> String {
-    let unit = name.split_once(".d/").map_or(name, |(unit, _)| unit);
+    let (unit, _) = split_drop_in(name);
     let folder = if find_quadlet_service(unit).is_some() { QUADLET_FOLDER } else { FOLDER };
     format!("{folder}/{name}")
 }
@@ -62,7 +82,7 @@ pub fn find_unit_path(name: &str) -> String {
 /// The unit or template whose file or drop-in has this path.
 pub fn find_unit_of_path(path: &str) -> Option<String> {
     let name = [FOLDER, QUADLET_FOLDER].iter().find_map(|folder| path.strip_prefix(folder)?.strip_prefix('/'))?;
-    let unit = name.split_once(".d/").map_or(name, |(unit, _)| unit);
+    let (unit, _) = split_drop_in(name);
 
     let is_unit = !unit.contains('/') && service::add_suffix(unit) == unit;
     find_quadlet_service(unit).or_else(|| is_unit.then(|| unit.to_owned()))
@@ -87,11 +107,8 @@ struct UnitResource {
     file: Arc<dyn Resource>,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let (unit, drop_in) = match from.name.split_once(".d/") {
-        Some((unit, file)) => (unit, Some(file)),
-        None => (from.name, None),
-    };
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let (unit, drop_in) = split_drop_in(from.name);
     let quadlet = find_quadlet_service(unit);
     let system_name = quadlet.as_deref().unwrap_or(unit);
     let named = ResourceAttributes::new("unit", system_name, from.values, from.place);
@@ -103,10 +120,13 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
             .problem("this is not a valid name of a drop-in")
             .expected("expected a name such as `app.service.d/limits.conf`"));
     }
-    let present = from.present()?;
-    if present && from.content.is_none() && from.value("content").is_none() {
+
+    let attributes = UnitAttributes::read(from)?;
+    let present = attributes.ensure.is_present();
+    if present && from.content.is_none() && attributes.content.is_none() {
         return Err(from.problem("it has no content").expected("expected one of `content`, `source` and `template`"));
     }
+
     let path = find_unit_path(from.name);
     let is_quadlet = quadlet.is_some();
     let file = build_root_file(from, &path, from.content.clone(), from.values)?;
@@ -136,13 +156,32 @@ pub fn build_root_file(
     content: Option<FileContent>,
     values: &PlainValue,
 ) -> Result<Arc<dyn Resource>, Problem> {
-    let mut inner = PlainValue::from_iter([("owner", PlainValue::from("root")), ("group", PlainValue::from("root"))]);
+    let mut inner = PlainValue::from_texts([("owner", "root"), ("group", "root")]);
     for key in ["content", "source", "template", "ensure", "mode"] {
         if let Some(value) = values.get(key) {
             inner.set(key, value.clone());
         }
     }
     build_resource::build_resource("file", path, &inner, content, from.place)
+}
+
+/// Builds the `unit` that a timer or a container consists of. Without a text, it is absent.
+pub(super) fn build_unit(from: &ResourceAttributes<'_>, name: &str, text: Option<&str>) -> BuiltResource {
+    let attribute = text.map_or(("ensure", "absent"), |text| ("content", text));
+    build_resource(KIND.name, name, &PlainValue::from_texts([attribute]), None, from.place)
+}
+
+/// Lets the later parts of a timer or a container be compared with the result of the changes of `part`.
+pub(super) fn assume_changes(
+    part: &dyn Resource,
+    changes: &[ResourceChange],
+    facts: &mut Facts,
+    effects: &mut PlannedEffects,
+) {
+    if !changes.is_empty() {
+        effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
+        part.simulate(facts);
+    }
 }
 
 /// Stages the upload of an action beside its target when the action runs, since the action may create the folder.
@@ -169,8 +208,8 @@ pub fn build_reload(unit: &str) -> ResourceChange {
 
 /// The error for a resource that only systemd has, on a node with OpenRC.
 pub fn build_openrc_problem(resource: &dyn Resource, instead: &str) -> Problem {
-    let what = format!("{} `{}`: the node uses OpenRC, which has no units", resource.kind(), resource.name());
-    path::add_place(resource, Problem::new(what)).help(format!("use {instead}, or leave it out on this system"))
+    let problem = resource.problem("the node uses OpenRC, which has no units");
+    problem.help(format!("use {instead}, or leave it out on this system"))
 }
 
 impl Resource for UnitResource {
@@ -184,70 +223,24 @@ impl Resource for UnitResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found = if service::is_template(&self.unit) {
-            service::UnitState::default()
-        } else {
-            service::UnitState::read(facts, &self.unit).map_err(|words| path::unknown_state_problem(self, &words))?
-        };
-        if found.is_openrc || (facts.family == "alpine" && service::is_template(&self.unit)) {
+        let is_template = service::is_template(&self.unit);
+        let found =
+            if is_template { UnitState::default() } else { facts.require(self, &service::request_unit(&self.unit))? };
+        if found.is_openrc() || facts.family == "alpine" && is_template {
             return if self.present {
                 Err(build_openrc_problem(self, "a script in `/etc/init.d`"))
             } else {
                 Ok(Vec::new())
             };
         }
+
         let mut effects = effects.clone();
         effects.brought.extend(self.folder.clone().map(Effect::Path));
-        let is_drop_in = self.name().contains(".d/");
         let mut changes = self.file.compare(facts, &effects, force)?;
         for change in &mut changes {
-            let mut action = std::mem::take(&mut change.action);
-            if self.folder.is_some() {
-                action = stage_on_node(action);
-            }
-            if is_drop_in {
-                // The unit itself stays.
-                let folder =
-                    self.folder.as_ref().filter(|folder| !self.present && !effects.declared_paths.contains(*folder));
-                if let Some(folder) = folder {
-                    action.surround("", &format!("rmdir -- {} 2>/dev/null || :\n", shell::quote(folder)));
-                    change.undo.states.push(NodeState::Entry(folder.clone()));
-                }
-            } else if !self.present && service::is_template(&self.unit) {
-                let (unit, instances) = (shell::quote(&self.unit), shell::quote(&self.unit.replacen("@.", "@*.", 1)));
-                let stop = format!(
-                    "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
-                );
-                action.surround(&stop, "");
-                change.removed_template = Some(self.unit.clone());
-            } else if !self.present {
-                let unit = shell::quote(&self.unit);
-                if found.is_up() {
-                    change.title = format!("stop {} and {}", self.unit, change.title);
-                    let diff = std::mem::take(&mut change.diff);
-                    change.diff = diff.attribute("running", Some("yes".to_owned()), Some("no".to_owned()));
-                }
-                // systemd refuses to disable a generated unit, and does not stop it then.
-                let verb = if self.is_quadlet { "stop" } else { "disable --now" };
-                action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
-            }
-            let load = match change.verb == OperationVerb::Create && self.folder.is_none() && found.load == "not-found"
-            {
-                true => shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]),
-                false => "systemctl daemon-reload".to_owned(),
-            };
-            action.surround("", &(load + "\n"));
-            change.action = action;
-            if !self.present && !is_drop_in && !service::is_template(&self.unit) {
-                change.undo.states.push(NodeState::Unit(self.unit.clone()));
-            }
-            // Without the path: it would make a later operation reload systemd, which this one already does.
-            change.brings.clear();
-            if self.present {
-                change.brings.push(Effect::Unit(self.unit.clone()));
-                change.brings.extend(self.folder.clone().map(Effect::Path));
-            }
+            self.complete_change(change, &found, &effects);
         }
+
         if changes.is_empty() && found.need_reload {
             changes.push(build_reload(&self.unit));
         }
@@ -263,22 +256,78 @@ impl Resource for UnitResource {
         if service::is_template(&self.unit) {
             return;
         }
-        let fresh = [("active", "inactive"), ("enabled", "disabled")];
-        fact_simulation::simulate_answer(facts, &service::request_unit(&self.unit), &fresh, |fields| {
-            fields.set("need_reload", "no");
-            if !self.name().contains(".d/") {
-                let missing = fields.text("load").is_none_or(|load| load == "not-found");
-                match self.present {
-                    true if missing => {
-                        fields.set("load", "loaded");
-                        if self.is_quadlet {
-                            fields.set("enabled", "generated");
-                        }
-                    }
-                    true => {}
-                    false => *fields = FactFields::from_pairs([("load", "not-found"), ("active", "inactive")]),
+
+        facts.simulate(&service::request_unit(&self.unit), |state: &mut UnitState| {
+            state.need_reload = false;
+            if self.is_drop_in() {
+                return;
+            }
+
+            if !self.present {
+                *state = UnitState::missing();
+            } else if state.is_missing() || state.load.is_empty() {
+                state.load = "loaded".to_owned();
+                if self.is_quadlet {
+                    state.enabled = "generated".to_owned();
                 }
             }
         });
+    }
+}
+
+impl UnitResource {
+    fn is_drop_in(&self) -> bool {
+        self.name().contains(".d/")
+    }
+
+    /// Adds the work of systemd to a change of the file.
+    fn complete_change(&self, change: &mut ResourceChange, found: &UnitState, effects: &PlannedEffects) {
+        if self.folder.is_some() {
+            change.action = stage_on_node(std::mem::take(&mut change.action));
+        }
+
+        // Without the path: it would make a later operation reload systemd, which this one already does.
+        change.brings.clear();
+        if self.present {
+            change.brings.push(Effect::Unit(self.unit.clone()));
+            change.brings.extend(self.folder.clone().map(Effect::Path));
+        } else if !self.is_drop_in() {
+            self.stop_before_removal(change, found);
+        } else if let Some(folder) = &self.folder
+            && !effects.declared_paths.contains(folder)
+        {
+            change.action.surround("", &format!("rmdir -- {} 2>/dev/null || :\n", shell::quote(folder)));
+            change.undo.states.push(NodeState::Entry(folder.clone()));
+        }
+
+        if change.verb == OperationVerb::Create && self.folder.is_none() && found.is_missing() {
+            change
+                .action
+                .surround("", &(shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]) + "\n"));
+        } else {
+            change.action.surround("", "systemctl daemon-reload\n");
+        }
+    }
+
+    fn stop_before_removal(&self, change: &mut ResourceChange, found: &UnitState) {
+        let unit = shell::quote(&self.unit);
+        if service::is_template(&self.unit) {
+            let instances = shell::quote(&self.unit.replacen("@.", "@*.", 1));
+            let stop = format!(
+                "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
+            );
+            change.action.surround(&stop, "");
+            change.removed_template = Some(self.unit.clone());
+            return;
+        }
+
+        if found.is_up() {
+            change.title = format!("stop {} and {}", self.unit, change.title);
+            change.diff.add("running", Some("yes"), Some("no"));
+        }
+        // systemd refuses to disable a generated unit, and does not stop it then.
+        let verb = if self.is_quadlet { "stop" } else { "disable --now" };
+        change.action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
+        change.undo.states.push(NodeState::Unit(self.unit.clone()));
     }
 }

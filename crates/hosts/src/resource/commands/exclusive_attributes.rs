@@ -1,0 +1,13 @@
+//! Attributes that exclude each other.
+
+use crate::resource::ResourceAttributes;
+use suil_base::core::Problem;
+
+/// Refuses more than one of them. Each item is the name of an attribute if that is given.
+pub fn check_exclusive(from: &ResourceAttributes<'_>, given: &[Option<&str>]) -> Result<(), Problem> {
+    let mut names = given.iter().flatten();
+    let (Some(first), Some(second)) = (names.next(), names.next()) else { return Ok(()) };
+
+    let problem = from.problem(&format!("it has both `{first}` and `{second}`"));
+    Err(problem.about_attribute(first).about_attribute(second).expected("expected one of the two"))
+}

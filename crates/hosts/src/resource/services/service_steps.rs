@@ -1,0 +1,69 @@
+//! The steps that give a unit the states which the data wants.
+
+use super::service::{ServiceStates, UnitState};
+use crate::resource::{ResourceDiff, ServiceStep, format_flag};
+
+/// The steps as verbs of `service_change`, as words of a title, and as a diff.
+#[derive(Default)]
+pub struct ServiceSteps {
+    pub verbs: Vec<ServiceStep>,
+    title_words: Vec<&'static str>,
+    pub diff: ResourceDiff,
+    /// True if it was plainly off, and is enabled or started.
+    pub turns_on: bool,
+}
+
+impl ServiceSteps {
+    /// `start` is the step that starts this service.
+    pub fn plan(wanted: ServiceStates, found: &UnitState, start: ServiceStep) -> ServiceSteps {
+        let mut steps = ServiceSteps::default();
+        let unmasks = wanted.masked == Some(false) && found.is_masked();
+        if unmasks {
+            steps.add(ServiceStep::Unmask, "unmask", "masked", "yes", "no");
+        }
+
+        let enables = wanted.enabled == Some(true);
+        if enables && !found.is_enabled() {
+            steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes");
+        }
+        // A mask hides whether the unit is enabled.
+        if wanted.enabled == Some(false) && (found.can_be_disabled() || unmasks) {
+            steps.add(ServiceStep::Disable, "disable", "enabled", found.enabled_word(), "no");
+        }
+
+        let running = if found.active == "failed" { "failed" } else { format_flag(found.is_up()) };
+        match wanted.running {
+            // The plan must be the same at every moment of the loop, or it would be outdated before it is applied.
+            Some(true) if found.restarts.is_some() && !["failed", "inactive"].contains(&found.active.as_str()) => {
+                steps.add(ServiceStep::Restart, "restart", "running", "ends again and again", "yes");
+            }
+            Some(true) if !found.is_up() && !found.has_done_its_work(enables) => {
+                steps.add(start, "start", "running", running, "yes");
+            }
+            Some(false) if found.is_up() || found.active == "activating" => {
+                steps.add(ServiceStep::Stop, "stop", "running", running, "no");
+            }
+            _ => {}
+        }
+
+        if wanted.masked == Some(true) && !found.is_masked() {
+            steps.add(ServiceStep::Mask, "mask", "masked", "no", "yes");
+        }
+        steps
+    }
+
+    /// `enable and start`
+    pub fn title(&self) -> String {
+        match self.title_words.split_last() {
+            Some((last, first @ [_, ..])) => format!("{} and {last}", first.join(", ")),
+            _ => self.title_words.concat(),
+        }
+    }
+
+    fn add(&mut self, verb: ServiceStep, word: &'static str, attribute: &str, before: &str, after: &str) {
+        self.verbs.push(verb);
+        self.turns_on |= (before, after) == ("no", "yes") && verb != ServiceStep::Mask;
+        self.title_words.push(word);
+        self.diff.add(attribute, Some(before), Some(after));
+    }
+}

@@ -1,0 +1,227 @@
+//! What a node says about a unit, and about the age of its files. OpenRC answers in the words of systemd.
+
+use super::service_attributes::ServiceStates;
+use super::timestamp::FactTimestamp;
+use crate::resource::{FactRequest, Facts, Fields, TriggerAction};
+
+/// The current state of a unit.
+#[derive(Clone, Debug, Default, Fields)]
+pub struct UnitState {
+    pub load: String,
+    pub active: String,
+    pub(super) enabled: String,
+    pub need_reload: bool,
+    started_at: String,
+    changed_at: String,
+    /// Its real name, if it was requested by an alias.
+    unit: Option<String>,
+    #[field(name = "type")]
+    service_type: Option<String>,
+    /// `RemainAfterExit`
+    remains: Option<bool>,
+    sub: Option<String>,
+    /// The units that start this one; `None` if the node was not asked.
+    pulled_by: Option<String>,
+    /// The enabled socket that starts sshd at the first login. It counts as `enabled`, unless the data declares it, too.
+    pub(super) socket: Option<String>,
+    /// How often systemd has restarted it, if it still does.
+    pub(super) restarts: Option<u64>,
+    /// `None` for systemd.
+    manager: Option<String>,
+    masked_by: Option<String>,
+}
+
+/// The fields that a complete answer has. Both forms are read as a [`UnitState`], because a unit may run on without its file.
+#[derive(Fields)]
+enum CompleteUnitAnswer {
+    #[field(load = "not-found")]
+    Missing {
+        active: String,
+    },
+    Found(UnitState),
+}
+
+#[derive(Fields)]
+enum MtimeFact {
+    #[field(state = "present")]
+    Present { at: String },
+    #[field(state = "absent")]
+    Absent,
+}
+
+/// A time after everything that a run writes.
+const END_OF_TIME: &str = "253402300799";
+
+/// The request for the state of a unit.
+pub fn request_unit(unit: &str) -> FactRequest {
+    FactRequest::typed::<CompleteUnitAnswer>("service", [unit])
+}
+
+pub fn request_mtime(path: &str) -> FactRequest {
+    FactRequest::typed::<MtimeFact>("mtime", [path])
+}
+
+pub fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
+    let MtimeFact::Present { at } = facts.read(&request_mtime(path)).ok()? else { return None };
+    FactTimestamp::parse(&at)
+}
+
+/// The unit behind an alias, as far as the facts show it.
+pub fn find_real_unit(facts: &Facts, unit: &str) -> String {
+    let real = UnitState::read(facts, unit).ok().and_then(|state| state.unit);
+    real.filter(|real| !real.is_empty()).unwrap_or_else(|| unit.to_owned())
+}
+
+impl UnitState {
+    /// Reads the answer to [`request_unit`], or says why it is unknown.
+    pub fn read(facts: &Facts, unit: &str) -> Result<UnitState, String> {
+        facts.read(&request_unit(unit))
+    }
+
+    pub(super) fn missing() -> UnitState {
+        UnitState { load: "not-found".to_owned(), active: "inactive".to_owned(), ..UnitState::default() }
+    }
+
+    /// A unit that a package will install. It may or may not be started and enabled by the package, so the worst case
+    /// is assumed.
+    pub(super) fn after_install(runs: bool, enabled: bool) -> UnitState {
+        UnitState {
+            load: "loaded".to_owned(),
+            active: if runs { "active" } else { "inactive" }.to_owned(),
+            enabled: if enabled { "enabled" } else { "disabled" }.to_owned(),
+            ..UnitState::default()
+        }
+    }
+
+    pub(super) fn simulate_states(&mut self, states: ServiceStates) {
+        self.need_reload = false;
+        self.load = if states.masked == Some(true) { "masked" } else { "loaded" }.to_owned();
+
+        if states.running == Some(true) {
+            self.active = "active".to_owned();
+            self.sub = Some("running".to_owned());
+            self.restarts = None;
+            self.started_at = END_OF_TIME.to_owned();
+            self.changed_at = END_OF_TIME.to_owned();
+        } else if states.running == Some(false) {
+            self.active = "inactive".to_owned();
+        }
+
+        let enabled = match (states.masked, states.enabled) {
+            (Some(true), _) => "masked",
+            (_, Some(true)) => "enabled",
+            (_, Some(false)) => "disabled",
+            (Some(false), None) if self.enabled == "masked" => "disabled",
+            _ => return,
+        };
+        self.enabled = enabled.to_owned();
+    }
+
+    pub(super) fn find_start_time(&self) -> Option<FactTimestamp> {
+        FactTimestamp::parse(&self.started_at)
+    }
+
+    /// True if the file was written after the last start, or for a reload, after the last reload too.
+    pub fn has_missed(&self, action: TriggerAction, path: &str, facts: &Facts) -> bool {
+        let since = if action == TriggerAction::Reload { &self.changed_at } else { &self.started_at };
+        FactTimestamp::parse(since).zip(read_mtime(facts, path)).is_some_and(|(since, written)| written.is_after(since))
+    }
+
+    /// True for an active timer that has no run left.
+    pub fn has_elapsed(&self) -> bool {
+        self.sub.as_deref() == Some("elapsed")
+    }
+
+    /// True if OpenRC manages the services of the node.
+    pub fn is_openrc(&self) -> bool {
+        self.manager.as_deref() == Some("openrc")
+    }
+
+    pub fn is_missing(&self) -> bool {
+        self.load == "not-found"
+    }
+
+    /// True if it has a file that systemd cannot load.
+    pub(super) fn is_broken(&self) -> bool {
+        !["loaded", "masked", "not-found"].contains(&self.load.as_str())
+    }
+
+    /// True if its package has masked it when it was removed.
+    pub(super) fn is_masked_by_package(&self) -> bool {
+        self.masked_by.as_deref() == Some("package")
+    }
+
+    pub fn is_loaded(&self) -> bool {
+        self.load == "loaded"
+    }
+
+    pub fn is_masked(&self) -> bool {
+        self.load == "masked" || self.enabled.starts_with("masked")
+    }
+
+    pub(super) fn is_crashing(&self) -> bool {
+        self.restarts.is_some() || self.active == "failed" || self.sub.as_deref() == Some("auto-restart")
+    }
+
+    pub(super) fn has_same_setup(&self, other: &UnitState) -> bool {
+        (&self.load, &self.enabled, self.need_reload) == (&other.load, &other.enabled, other.need_reload)
+    }
+
+    /// A service that systemd restarts again and again is not up.
+    pub fn is_up(&self) -> bool {
+        match self.active.as_str() {
+            "active" | "reloading" | "refreshing" => true,
+            "activating" => self.sub.as_deref() != Some("auto-restart"),
+            _ => false,
+        }
+    }
+
+    /// True for a service that ends when its work is done, and has done it. systemd remembers that only for units that
+    /// others need. For the rest it is unknown, and they must not run in every apply. `enables`: it will be needed by
+    /// others after this plan.
+    pub(super) fn has_done_its_work(&self, enables: bool) -> bool {
+        let is_needed = self.enabled == "enabled" || (enables && !self.is_enabled());
+        let has_run = FactTimestamp::parse(&self.changed_at).is_some();
+        self.is_oneshot() && self.active == "inactive" && (has_run || !is_needed)
+    }
+
+    /// True if it starts at boot: because it is enabled, or because another unit starts it.
+    pub fn is_enabled(&self) -> bool {
+        match self.enabled.as_str() {
+            "enabled" => true,
+            "static" | "alias" | "generated" | "indirect" => self.pulled_by.as_deref() != Some(""),
+            _ => false,
+        }
+    }
+
+    pub fn has_boot_link(&self) -> bool {
+        self.enabled == "enabled"
+    }
+
+    /// True if a restart would repeat a job.
+    pub fn runs_once(&self) -> bool {
+        self.service_type.as_deref() == Some("oneshot")
+    }
+
+    /// True if it ends when its work is done, and does not count as active afterwards.
+    pub(super) fn is_oneshot(&self) -> bool {
+        self.runs_once() && self.remains != Some(true)
+    }
+
+    /// True if `systemctl enable` has no effect and no other unit starts this one.
+    pub(super) fn lacks_install(&self) -> bool {
+        self.enabled == "static" && !self.is_enabled()
+    }
+
+    pub(super) fn can_be_disabled(&self) -> bool {
+        matches!(self.enabled.as_str(), "enabled" | "enabled-runtime" | "linked" | "linked-runtime" | "alias")
+    }
+
+    pub(super) fn enabled_word(&self) -> &str {
+        match self.enabled.as_str() {
+            "enabled" => "yes",
+            "disabled" | "" => "no",
+            other => other,
+        }
+    }
+}
