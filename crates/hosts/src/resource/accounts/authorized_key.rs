@@ -1,18 +1,18 @@
 //! `authorized_key`: one key with which a user may log in. Other keys in the same file are not changed.
 
 use super::key_removal;
+use super::keys_fact::{KeysFact, UserKeys, read_keys, request_keys};
 use crate::common_methods;
-use crate::resource::AttributeType::Texts;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "authorized_key",
     purpose: "Lets an SSH key log in as a user.",
     naming: ResourceNaming { placeholder: "USER", meaning: "the user's name, optionally followed by `: LABEL`" },
-    attributes: ATTRIBUTES,
+    attributes: AuthorizedKeyAttributes::TABLE,
     build,
     join: None,
-    facts: &[("authorized_keys", &["account=missing", "account=present home"])],
+    facts: &[],
     footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -24,16 +24,14 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Texts
-        .named("key", "the public key as a whole line of `authorized_keys`, with any options; or a list of such lines")
-        .in_id()
-        .required(),
-    Attribute::ensure("`absent` removes the key"),
-];
-
-/// The fact with a user's home and the content of `~/.ssh/authorized_keys`.
-pub const KEYS: &str = "authorized_keys";
+#[derive(Attributes)]
+struct AuthorizedKeyAttributes {
+    /// The public key as a whole line of `authorized_keys`, with any options; or a list of such lines.
+    #[attribute(required, in_id, shown_as = Texts, read = GivenAttribute::line)]
+    key: Option<String>,
+    /// `absent` removes the key.
+    ensure: Ensure,
+}
 
 #[derive(Debug)]
 struct AuthorizedKeyResource {
@@ -43,27 +41,24 @@ struct AuthorizedKeyResource {
     line: String,
     /// The base64 part, which identifies the key.
     body: String,
-    present: bool,
+    ensure: Ensure,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     const EXPECTED: &str = "expected a line of authorized_keys, such as `ssh-ed25519 AAAA… somebody@example.com`";
     let user = from.name;
     if user.starts_with('-') || user.contains([':', '/', '\n']) {
         return Err(from.problem("this is not a valid user name").expected("expected the name of a user"));
     }
-    let line = from.line("key")?.ok_or_else(|| from.attribute_problem("key", "is missing").expected(EXPECTED))?;
-    let line = line.trim().to_owned();
-    let Some((kind, body)) = parse_public_key(&line) else {
+
+    let AuthorizedKeyAttributes { key, ensure } = Attributes::read(from)?;
+    let line = key.as_deref().ok_or_else(|| from.attribute_problem("key", "is missing").expected(EXPECTED))?.trim();
+    let Some((kind, body)) = parse_public_key(line) else {
         return Err(from.attribute_problem("key", "is not a public key").expected(EXPECTED));
     };
-    Ok(Arc::new(AuthorizedKeyResource {
-        common: from.common(build_key_name(user, kind, body))?,
-        user: user.to_owned(),
-        body: body.to_owned(),
-        present: from.present()?,
-        line,
-    }))
+
+    let common = from.common(build_key_name(user, kind, body))?;
+    Ok(Arc::new(AuthorizedKeyResource { common, user: user.into(), line: line.into(), body: body.into(), ensure }))
 }
 
 /// The name of the resource: the user, the type of the key and its last characters.
@@ -93,11 +88,6 @@ pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
     (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
 }
 
-/// The file that suil writes; `None` if the user does not exist.
-pub(super) fn find_key_file(fields: &FactFields) -> Option<String> {
-    fields.text("home").map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')))
-}
-
 impl Resource for AuthorizedKeyResource {
     common_methods!("authorized_key");
 
@@ -110,55 +100,42 @@ impl Resource for AuthorizedKeyResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("user", &self.user);
-        wanted.set("key", &self.line);
-        wanted.set("ensure", if self.present { "present" } else { "absent" });
-        wanted
+        PlainValue::from_texts([("user", &*self.user), ("key", &self.line), ("ensure", self.ensure.word())])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let exists = fields.bytes("account") == Some(b"present");
-        if !exists && !self.present {
-            return Ok(Vec::new());
+        let (user, is_wanted) = (self.user.as_str(), self.ensure.is_present());
+        let keys = facts.require::<KeysFact>(self, &self.request())?.into_keys();
+        let precondition = keys.is_none().then(|| format!("`{user}` must come with an earlier operation"));
+        if keys.is_none() && is_wanted && !effects.has(&Effect::User(user.to_owned())) && !effects.any_package() {
+            return Err(self
+                .problem(&format!("user `{user}` does not exist on the node"))
+                .help(format!("declare `user {user}` before it")));
         }
-        if !exists && !effects.has(&Effect::User(self.user.clone())) && !effects.any_package() {
-            let what = format!("authorized_key `{}`: user `{}` does not exist on the node", self.name(), self.user);
-            return Err(
-                path::add_place(self, Problem::new(what)).help(format!("declare `user {}` before it", self.user))
-            );
-        }
-        let there = self.matching_lines(fields);
-        let done = match self.present {
-            true => there.as_slice() == [self.line.clone()],
-            false => there.is_empty(),
+
+        let keys = keys.unwrap_or_default();
+        let text = keys.to_text();
+        let found_lines = Vec::from_iter(text.lines().filter(|line| self.is_in(line)).map(str::trim));
+        let verb = match (self.ensure, found_lines.as_slice()) {
+            (Ensure::Present, []) => OperationVerb::Create,
+            (Ensure::Present, [line]) if *line == self.line && !force => return Ok(Vec::new()),
+            (Ensure::Present, _) => OperationVerb::Change,
+            (Ensure::Absent, []) => return Ok(Vec::new()),
+            (Ensure::Absent, _) => OperationVerb::Remove,
         };
-        if done && !(force && self.present) {
-            return Ok(Vec::new());
-        }
-        let verb = match (self.present, there.is_empty()) {
-            (true, true) => OperationVerb::Create,
-            (true, false) => OperationVerb::Change,
-            (false, _) => OperationVerb::Remove,
-        };
-        let wanted = if self.present { self.line.as_str() } else { "" };
-        let found = fields.bytes("content").map_or(FoundFile::Missing, |text| FoundFile::Size(text.len() as u64));
-        let file = find_key_file(fields).map(|path| ReplacedFile::new(&path, found));
-        let before = (!there.is_empty()).then(|| there.join("\n"));
-        let after = self.present.then(|| self.line.clone());
-        let lost_key = there.iter().find_map(|line| revocations::name_lost_key(line, wanted));
+
+        let wanted_line = if is_wanted { self.line.as_str() } else { "" };
+        let found_file = keys.content.as_ref().map_or(FoundFile::Missing, |bytes| FoundFile::Size(bytes.len() as u64));
+        let lost_key = found_lines.iter().find_map(|line| revocations::name_lost_key(line, wanted_line));
         Ok(vec![ResourceChange {
             verb,
-            title: format!("{} a key of {}", if self.present { "set" } else { "remove" }, self.user),
-            diff: ResourceDiff::default().attribute("key", before, after),
-            action: OperationAction::call("authorize", [self.user.as_str(), &self.body, wanted]),
-            replaces: file.into_iter().collect(),
-            revokes: Vec::from_iter(lost_key.map(|key| Revocation::of_user(&key, &self.user))),
-            guards_access: !self.present || facts.ssh_user == self.user,
-            judged_then: (!exists)
-                .then(|| format!("`{}` must come with an earlier operation", self.user))
-                .map(ChangeNote::Precondition),
+            title: format!("{} a key of {user}", if is_wanted { "set" } else { "remove" }),
+            diff: ResourceDiff::of("key", non_empty(&found_lines.join("\n")), non_empty(wanted_line)),
+            action: OperationAction::call("authorize", [user, &self.body, wanted_line]),
+            replaces: Vec::from_iter(keys.find_file().map(|path| ReplacedFile::new(&path, found_file))),
+            revokes: Vec::from_iter(lost_key.map(|key| Revocation::of_user(&key, user))),
+            guards_access: !is_wanted || facts.ssh_user == user,
+            judged_then: precondition.map(ChangeNote::Precondition),
             ..ResourceChange::default()
         }])
     }
@@ -168,63 +145,52 @@ impl Resource for AuthorizedKeyResource {
     }
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
-        let (what, help) = self.find_obstacle(facts.known_fields(&self.request()).ok()?)?;
-        let problem = Problem::new(format!("authorized_key `{}`: {what}", self.name())).help(help);
         Some(LastingDifference {
-            problem: path::add_place(self, problem),
+            problem: self.find_sshd_problem(&read_keys(facts, &self.user)?)?,
             subjects: vec![self.line.clone(), self.user.clone()],
             ..LastingDifference::default()
         })
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let mut fields = facts.known_fields(&self.request()).cloned().unwrap_or_default();
-        if fields.bytes("account") != Some(b"present") && !self.present {
-            return;
-        }
-        fields.set("account", "present");
-        let content = fields.text("content").unwrap_or_default();
-        let others = content.lines().filter(|line| !self.is_ours(line));
-        let mut after: String = others.map(|line| format!("{line}\n")).collect();
-        if self.present {
-            after.push_str(&format!("{}\n", self.line));
-        }
-        fields.set("content", after);
-        facts.insert(self.request(), FactAnswer::Known(fields));
+        let wanted_line = self.ensure.is_present().then_some(self.line.as_str());
+        let Some(mut keys) = read_keys(facts, &self.user).or(wanted_line.map(|_| UserKeys::default())) else { return };
+
+        let text = keys.to_text();
+        let lines = text.lines().filter(|line| !self.is_in(line)).chain(wanted_line);
+        keys.content = Some(lines.flat_map(|line| [line, "\n"]).collect::<String>().into_bytes());
+        facts.put(&self.request(), &KeysFact::Account(keys));
     }
 }
 
 impl AuthorizedKeyResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new(KEYS, [self.user.as_str()])
+        request_keys(&self.user)
     }
 
-    /// The reason for which sshd does not follow the file that suil writes, and the remedy.
-    fn find_obstacle(&self, fields: &FactFields) -> Option<(String, &'static str)> {
-        let own = find_key_file(fields)?;
-        let lines = fields.text("key_files").unwrap_or_default();
-        let files: Vec<(&str, &str)> = lines.lines().filter_map(|line| line.split_once('\t')).collect();
-        let has_key = |(path, keys): &&(&str, &str)| *path != own && keys.split(' ').any(|key| key == self.body);
-        match (self.present, files.iter().find(has_key)) {
-            (false, Some((path, _))) => Some((format!("sshd still finds it in {path}"), "remove it from that file")),
-            (false, None) | (true, Some(_)) => None,
-            (true, None) if !files.is_empty() && files.iter().all(|(path, _)| *path != own) => Some((
-                format!("sshd reads only {}", files.iter().map(|(path, _)| *path).collect::<Vec<_>>().join(", ")),
-                "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the key into that file",
-            )),
-            (true, None) => Some((
-                format!("sshd ignores it, because {}", fields.text("unsafe").filter(|path| !path.is_empty())?),
-                "give that path to the user or to root, and let no others write to it: `chmod go-w`",
-            )),
+    /// The reason for which sshd does not follow the file that suil writes.
+    fn find_sshd_problem(&self, keys: &UserKeys) -> Option<Problem> {
+        let other_file = keys.find_other_file(|body| body == self.body);
+        if self.ensure.is_absent() {
+            let problem = self.problem(&format!("sshd still finds it in {}", other_file?));
+            return Some(problem.help("remove it from that file"));
         }
+        if other_file.is_some() {
+            return None;
+        }
+
+        let sshd_files = Vec::from_iter(keys.list_sshd_files().map(|(path, _)| path));
+        if !sshd_files.is_empty() && !sshd_files.contains(&keys.find_file()?.as_str()) {
+            let help =
+                "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the key into that file";
+            return Some(self.problem(&format!("sshd reads only {}", sshd_files.join(", "))).help(help));
+        }
+
+        let problem = self.problem(&format!("sshd ignores it, because {}", non_empty(keys.unsafe_path.as_ref()?)?));
+        Some(problem.help("give that path to the user or to root, and let no others write to it: `chmod go-w`"))
     }
 
-    fn is_ours(&self, line: &str) -> bool {
+    fn is_in(&self, line: &str) -> bool {
         !line.trim_start().starts_with('#') && line.split_ascii_whitespace().any(|word| word == self.body)
-    }
-
-    fn matching_lines(&self, fields: &FactFields) -> Vec<String> {
-        let content = fields.text("content").unwrap_or_default();
-        content.lines().filter(|line| self.is_ours(line)).map(|line| line.trim().to_owned()).collect()
     }
 }

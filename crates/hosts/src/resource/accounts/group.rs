@@ -1,20 +1,20 @@
 //! `group`: a local group, its number, and optionally its members.
 
 use super::account_number::{read_account_id, warn_of_new_number};
+use super::owned_data::OwnedDataFact;
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Number, Texts};
-use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
+use std::collections::BTreeSet;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "group",
     purpose: "Manages a local group.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the group's name" },
-    attributes: ATTRIBUTES,
+    attributes: GroupAttributes::TABLE,
     build,
     join: None,
-    facts: &[("group", &["state=absent", "state=present source gid members"]), ("owned_data", &["count list"])],
+    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     tools: &[],
     failure: FailedChange::Partial,
@@ -23,39 +23,71 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::Owner,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::ensure("`absent` removes the group"),
-    Number.named("gid", "the group's number; if you change it, files keep the old number"),
-    Flag.named("system", "`yes` creates a system group").defaults_to("no"),
-    Texts
-        .named("members", "the complete list of members; other users are removed from the group")
-        .if_omitted("unchanged"),
-];
+#[derive(Debug, Attributes, Wanted)]
+struct GroupAttributes {
+    /// `absent` removes the group.
+    ensure: Ensure,
+    /// The group's number; if you change it, files keep the old number.
+    #[attribute(read = read_account_id)]
+    gid: Option<i64>,
+    /// `yes` creates a system group.
+    #[attribute(not_wanted)]
+    system: bool,
+    /// The complete list of members; other users are removed from the group.
+    #[attribute(if_omitted = "unchanged")]
+    members: Option<Vec<String>>,
+}
+
+#[derive(Fields)]
+enum GroupFact {
+    #[field(state = "absent")]
+    Absent,
+    #[field(state = "present")]
+    Present(GroupEntry),
+}
+
+#[derive(Default, Fields)]
+struct GroupEntry {
+    source: GroupSource,
+    /// Empty for a group that an earlier operation creates with any number.
+    gid: String,
+    /// Separated by commas.
+    members: String,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Default, Choice)]
+enum GroupSource {
+    #[default]
+    Files,
+    /// A directory service such as LDAP.
+    Directory,
+}
+
+impl GroupFact {
+    fn into_entry(self) -> Option<GroupEntry> {
+        if let GroupFact::Present(entry) = self { Some(entry) } else { None }
+    }
+}
+
+impl GroupEntry {
+    fn list_members(&self) -> Vec<String> {
+        let mut members = Vec::from_iter(self.members.split(',').filter_map(non_empty).map(str::to_owned));
+        members.sort();
+        members
+    }
+}
 
 #[derive(Debug)]
 struct GroupResource {
     common: CommonAttributes,
-    present: bool,
-    gid: Option<i64>,
-    system: bool,
-    /// `None`: any members.
-    members: Option<Vec<String>>,
+    attributes: GroupAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     check_account_name(from)?;
-    let members = from.list("members")?.map(|mut members| {
-        members.sort();
-        members.dedup();
-        members
-    });
-    Ok(Arc::new(GroupResource {
-        common: from.common(from.name)?,
-        present: from.present()?,
-        gid: from.read_optional("gid", read_account_id)?,
-        system: from.boolean("system")?.unwrap_or(false),
-        members,
-    }))
+    let mut attributes = GroupAttributes::read(from)?;
+    attributes.members = attributes.members.map(|members| Vec::from_iter(BTreeSet::from_iter(members)));
+    Ok(Arc::new(GroupResource { common: from.common(from.name)?, attributes }))
 }
 
 /// The kind of the list's entry for a user whom `members` has added. Its name is `USER: GROUP`.
@@ -67,7 +99,7 @@ pub fn to_member_entry(user: &str, group: &str) -> ResourceId {
 
 /// Whether a `group` has this user in its `members`. `None` if it has no such list.
 pub fn has_member(group: &dyn Resource, user: &str) -> Option<bool> {
-    Some(group.wanted().get("members")?.as_list()?.contains(&PlainValue::from(user)))
+    Some(group.downcast::<GroupResource>()?.attributes.members.as_ref()?.iter().any(|member| member == user))
 }
 
 /// Checks that all tools accept the name of an account.
@@ -89,7 +121,7 @@ impl Resource for GroupResource {
     common_methods!("group");
 
     fn request_owned_data(&self) -> Option<FactRequest> {
-        Some(FactRequest::new("owned_data", ["group", self.name()]))
+        Some(OwnedDataFact::request(self))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -97,126 +129,104 @@ impl Resource for GroupResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::from_iter([
-            ("name", PlainValue::from(self.name())),
-            ("ensure", PlainValue::from(if self.present { "present" } else { "absent" })),
-        ]);
-        if let Some(gid) = self.gid {
-            wanted.set("gid", gid);
-        }
-        if let Some(members) = &self.members {
-            wanted.set("members", members.iter().map(PlainValue::from).collect::<PlainValue>());
-        }
-        wanted
+        self.attributes.to_named_wanted("name", self.name())
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let there = fields.text("state").as_deref() == Some("present");
-        let mut diff = ResourceDiff::default();
-        if !self.present {
-            return Ok(if there { vec![self.remove(fields, facts)?] } else { Vec::new() });
-        }
-        if let Some(gid) = self.gid.map(|gid| gid.to_string())
-            && fields.text("gid").as_ref() != Some(&gid)
-        {
-            diff = diff.attribute("gid", fields.text("gid"), Some(gid));
-        }
-        let mut found = read_members(fields);
-        found.sort();
-        if let Some(wanted) = self.members.as_ref().filter(|wanted| **wanted != found) {
-            let before = there.then(|| found.join(", "));
-            diff = diff.attribute("members", before, Some(wanted.join(", ")));
-        }
-        if there && diff.attributes.is_empty() && !force {
-            return Ok(Vec::new());
-        }
-        self.must_be_local(fields)?;
-        let gid = self.gid.map(|gid| gid.to_string()).unwrap_or_default();
-        let mut words = vec![self.name(), &gid, if self.system { "yes" } else { "no" }];
-        let joined = self.members.as_ref().map(|members| members.join(","));
-        words.extend(joined.as_deref());
-
-        let after = self.members.as_ref().unwrap_or(&found);
-        let list_lacking = |all: &[String], others: &[String]| {
-            all.iter().filter(|user| !others.contains(user)).map(|user| to_member_entry(user, self.name())).collect()
+        let found = facts.require::<GroupFact>(self, &self.request())?.into_entry();
+        let change = match self.attributes.ensure {
+            Ensure::Present => self.change(found.as_ref(), facts, force),
+            Ensure::Absent => found.as_ref().map(|entry| self.remove(entry, facts)),
         };
-        Ok(vec![ResourceChange {
-            made_parts: list_lacking(after, &found),
-            removed_parts: list_lacking(&found, after),
-            verb: if there { OperationVerb::Change } else { OperationVerb::Create },
-            title: format!("{} group {}", if there { "change" } else { "create" }, self.name()),
-            diff,
-            action: OperationAction::call("group_set", words),
-            brings: vec![Effect::Group(self.name().to_owned())],
-            guards_access: (there || self.members.is_some()) && self.may_cut_access(fields, facts),
-            ..ResourceChange::default()
-        }])
+
+        if change.is_some() && found.is_some_and(|entry| entry.source == GroupSource::Directory) {
+            return Err(directory_service_problem(self));
+        }
+        Ok(Vec::from_iter(change))
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        warn_of_new_number(
-            self,
-            "gid",
-            &facts.known_fields(&self.request()).ok()?.text("gid")?,
-            self.gid.filter(|_| self.present)?,
-        )
+        let new_gid = self.attributes.gid.filter(|_| self.attributes.ensure.is_present())?;
+        warn_of_new_number(self, "gid", &self.read_entry(facts)?.gid, new_gid)
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[("state", "absent")], |fields| {
-            if !self.present {
-                *fields = FactFields::from_pairs([("state", "absent")]);
-                return;
-            }
-            fields.set("state", "present");
-            fields.set("source", "files");
-            if let Some(gid) = self.gid {
-                fields.set("gid", gid.to_string());
-            }
-            if let Some(members) = &self.members {
-                fields.set("members", members.join(","));
-            }
-        });
+        let GroupAttributes { ensure, gid, members, .. } = &self.attributes;
+        let found = self.read_entry(facts).unwrap_or_default();
+        let entry = GroupEntry {
+            source: GroupSource::Files,
+            gid: gid.map_or(found.gid, |gid| gid.to_string()),
+            members: members.as_ref().map_or(found.members, |members| members.join(",")),
+        };
+        facts.put(&self.request(), &if ensure.is_present() { GroupFact::Present(entry) } else { GroupFact::Absent });
     }
 }
 
 impl GroupResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("group", [self.common.name.as_str()])
+        FactRequest::typed::<GroupFact>("group", [self.name()])
     }
 
-    fn must_be_local(&self, fields: &FactFields) -> Result<(), Problem> {
-        must_be_local(self, fields)
+    fn read_entry(&self, facts: &Facts) -> Option<GroupEntry> {
+        facts.read::<GroupFact>(&self.request()).ok()?.into_entry()
     }
 
-    /// Rules of sshd and sudo can name any group, to admit its members or to refuse them.
-    fn may_cut_access(&self, fields: &FactFields, facts: &Facts) -> bool {
-        file_access::GROUPS.contains(&self.name())
-            || read_members(fields).iter().chain(self.members.iter().flatten()).any(|user| *user == facts.ssh_user)
-    }
+    fn change(&self, found: Option<&GroupEntry>, facts: &Facts, force: bool) -> Option<ResourceChange> {
+        let (name, GroupAttributes { gid, system, members, .. }) = (self.name(), &self.attributes);
+        let (old_gid, gid) = (found.and_then(|entry| non_empty(&entry.gid)), gid.map(|gid| gid.to_string()));
+        let old_members = found.map(GroupEntry::list_members).unwrap_or_default();
+        let new_members = members.as_ref().unwrap_or(&old_members);
 
-    fn remove(&self, fields: &FactFields, facts: &Facts) -> Result<ResourceChange, Problem> {
-        self.must_be_local(fields)?;
-        Ok(ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove group {}", self.name()),
-            diff: ResourceDiff::default().attribute("gid", fields.text("gid"), None),
-            action: OperationAction::call("group_remove", [self.name()]),
-            guards_access: self.may_cut_access(fields, facts),
+        let mut diff = ResourceDiff::default();
+        if gid.is_some() && gid.as_deref() != old_gid {
+            diff.add("gid", old_gid, gid.as_deref());
+        }
+        if *new_members != old_members {
+            diff.add("members", found.map(|_| old_members.join(", ")).as_deref(), Some(&new_members.join(", ")));
+        }
+        if found.is_some() && diff.attributes.is_empty() && !force {
+            return None;
+        }
+
+        let mut arguments = vec![name.to_owned(), gid.unwrap_or_default(), format_flag(*system).to_owned()];
+        arguments.extend(members.as_ref().map(|members| members.join(",")));
+        Some(ResourceChange {
+            made_parts: self.list_member_entries(new_members, &old_members),
+            removed_parts: self.list_member_entries(&old_members, new_members),
+            verb: if found.is_some() { OperationVerb::Change } else { OperationVerb::Create },
+            title: format!("{} group {name}", if found.is_some() { "change" } else { "create" }),
+            diff,
+            action: OperationAction::call("group_set", arguments),
+            brings: vec![Effect::Group(name.to_owned())],
+            guards_access: (found.is_some() || members.is_some()) && self.may_cut_access(&old_members, facts),
             ..ResourceChange::default()
         })
     }
-}
 
-/// Refuses to change an account from a directory service.
-pub fn must_be_local(resource: &dyn Resource, fields: &FactFields) -> Result<(), Problem> {
-    if fields.text("source").as_deref() != Some("directory") {
-        return Ok(());
+    /// The entries of the node's list for the `users` who are not among the `others`.
+    fn list_member_entries(&self, users: &[String], others: &[String]) -> Vec<ResourceId> {
+        users.iter().filter(|user| !others.contains(user)).map(|user| to_member_entry(user, self.name())).collect()
     }
-    Err(directory_service_problem(resource))
+
+    /// Rules of sshd and sudo can name any group, to admit its members or to refuse them.
+    fn may_cut_access(&self, old_members: &[String], facts: &Facts) -> bool {
+        let mut members = old_members.iter().chain(self.attributes.members.iter().flatten());
+        file_access::GROUPS.contains(&self.name()) || members.any(|user| *user == facts.ssh_user)
+    }
+
+    fn remove(&self, found: &GroupEntry, facts: &Facts) -> ResourceChange {
+        ResourceChange {
+            verb: OperationVerb::Remove,
+            title: format!("remove group {}", self.name()),
+            diff: ResourceDiff::of("gid", non_empty(&found.gid), None),
+            action: OperationAction::call("group_remove", [self.name()]),
+            guards_access: self.may_cut_access(&found.list_members(), facts),
+            ..ResourceChange::default()
+        }
+    }
 }
 
+/// The refusal to change an account from a directory service.
 pub fn directory_service_problem(resource: &dyn Resource) -> Problem {
     let what = format!(
         "{} `{}` comes from a directory service (LDAP, SSSD or similar) and differs from the declaration",
@@ -225,9 +235,4 @@ pub fn directory_service_problem(resource: &dyn Resource) -> Problem {
     );
     path::add_place(resource, Problem::new(what))
         .help("change it in the directory service, or remove the attribute that differs from the data")
-}
-
-fn read_members(fields: &FactFields) -> Vec<String> {
-    let members = fields.text("members").unwrap_or_default();
-    members.split(',').filter(|name| !name.is_empty()).map(str::to_owned).collect()
 }

@@ -1,9 +1,7 @@
 //! `sudoer`: a file with rules in `/etc/sudoers.d`. sudo itself checks it before it is moved into place.
 
-use crate::resource::AttributeType::{Flag, Text, Texts};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::files::path;
 use crate::resource::node_memory::{ListState, NodeMemory};
 use crate::resource::*;
 use crate::{file_content_methods, file_methods};
@@ -12,10 +10,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "sudoer",
     purpose: "Writes rules for sudo, after checking them with visudo.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the file's name in `/etc/sudoers.d`, without dots" },
-    attributes: ATTRIBUTES,
+    attributes: SudoerAttributes::TABLE,
     build,
     join: None,
-    facts: &[("sudoers_after", &["rules tool"])],
+    facts: &[],
     footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -25,16 +23,33 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Texts.named("rule", "one or more rules, such as `anna ALL=(ALL) ALL`").required_when("without a whole file"),
-    Text.named("content", "the text of the whole file, instead of `rule`"),
-    Attribute::SOURCE,
-    Attribute::TEMPLATE,
-    Attribute::ensure("`absent` removes the file"),
-    Flag.named("only_managed", "`yes` lets `ensure: absent` remove the file only if suil manages it")
-        .defaults_to("no")
-        .for_stock_modules(),
-];
+/// The module reads `content`, `source` and `template` into the content of the resource.
+#[derive(Attributes)]
+struct SudoerAttributes {
+    /// One or more rules, such as `anna ALL=(ALL) ALL`.
+    #[attribute(required_when = "without a whole file")]
+    rule: Option<Vec<String>>,
+    /// The text of the whole file, instead of `rule`.
+    #[attribute(name = "content")]
+    _content: Option<String>,
+    #[attribute(flatten)]
+    _source: ContentSource,
+    /// `absent` removes the file.
+    ensure: Ensure,
+    /// `yes` lets `ensure: absent` remove the file only if suil manages it.
+    #[attribute(for_stock_modules)]
+    only_managed: bool,
+}
+
+/// The files that sudo reads after this one.
+#[derive(Default, Fields)]
+struct LaterRulesFact {
+    /// True if one of them requires a password from a group, or from everyone.
+    #[field(name = "rules")]
+    requires_password: bool,
+    /// In that case `sudo-rs` if the node uses it; otherwise empty.
+    tool: String,
+}
 
 /// A file with rules. sudo uses the last rule that matches, so a rule for a group in a later file, such as `%sudo
 /// ALL=(ALL:ALL) ALL`, can require a password again that an earlier file does not require.
@@ -48,34 +63,30 @@ struct SudoerResource {
     only_managed: bool,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     // sudo ignores files with a dot or a tilde in their names, so the rule would have no effect.
     if from.name.contains(['.', '~', '/']) || from.name.starts_with('-') || from.name.contains(char::is_control) {
         return Err(from
             .problem("sudo does not read a file of this name")
             .expected("expected a name without `.`, `~` and `/`"));
     }
-    let present = from.present()?;
-    let only_managed = from.boolean("only_managed")?.unwrap_or(false);
+
+    let SudoerAttributes { rule, ensure, only_managed, .. } = Attributes::read(from)?;
+    let present = ensure.is_present();
     if present && only_managed {
         return Err(from
             .attribute_problem("only_managed", "limits a removal")
             .expected("expected `ensure = \"absent\"` with it"));
     }
-    let rules = from.list("rule")?;
-    let content = match (present, rules) {
-        (true, None) if from.content.is_some() => from.content.clone(),
-        (true, Some(rules)) => {
-            let text: String = rules.iter().map(|rule| format!("{}\n", rule.trim_end())).collect();
-            Some(FileContent::Bytes(text.into_bytes().into()))
-        }
-        (true, None) => {
-            return Err(from
-                .attribute_problem("rule", "is missing")
-                .expected("expected a rule such as `deploy ALL=(ALL:ALL) NOPASSWD: ALL`"));
-        }
-        (false, _) => None,
-    };
+
+    let text = rule.map(|rules| String::from_iter(rules.iter().map(|rule| format!("{}\n", rule.trim_end()))));
+    let content = text.map(|text| FileContent::Bytes(text.into_bytes().into()));
+    let content = content.or(from.content.clone()).filter(|_| present);
+    if present && content.is_none() {
+        let expected = "expected a rule such as `deploy ALL=(ALL:ALL) NOPASSWD: ALL`";
+        return Err(from.attribute_problem("rule", "is missing").expected(expected));
+    }
+
     let build_file = |content: Option<FileContent>| -> Result<FileResource, Problem> {
         let path = format!("/etc/sudoers.d/{}", from.name);
         Ok(FileResource {
@@ -97,12 +108,9 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 }
 
 /// The user whom the only rule of a file allows everything without a password.
-fn find_free_user(rules: &str) -> Option<String> {
-    let words: Vec<&str> = rules.split_whitespace().collect();
-    match words.as_slice() {
-        [user, "ALL=(ALL:ALL)" | "ALL=(ALL)", "NOPASSWD:", "ALL"] if !user.starts_with(['%', '#', '+']) => {
-            Some((*user).to_owned())
-        }
+fn find_free_user(rules: &str) -> Option<&str> {
+    match Vec::from_iter(rules.split_whitespace())[..] {
+        [user, "ALL=(ALL:ALL)" | "ALL=(ALL)", "NOPASSWD:", "ALL"] if !user.starts_with(['%', '#', '+']) => Some(user),
         _ => None,
     }
 }
@@ -120,13 +128,9 @@ impl Resource for SudoerResource {
         if self.is_of_others(facts) {
             return Ok(Vec::new());
         }
-        let later = facts.known_fields(&self.request_later_rules()).ok();
-        if self.firm.is_some() && later.is_some_and(|fields| fields.text("tool").as_deref() == Some("sudo-rs")) {
-            let what = format!(
-                "sudoer `{}`: a later file in /etc/sudoers.d requires a password from a whole group, also from this user",
-                self.name()
-            );
-            return Err(path::add_place(self, Problem::new(what))
+        if self.firm.is_some() && self.read_later_rules(facts).tool == "sudo-rs" {
+            return Err(self
+                .problem("a later file in /etc/sudoers.d requires a password from a whole group, also from this user")
                 .note("the node uses sudo-rs, which cannot make an exception for one user")
                 .help(format!("give the rule a name that comes last, such as `zz-{}`", self.name())));
         }
@@ -155,13 +159,17 @@ impl SudoerResource {
     }
 
     fn request_later_rules(&self) -> FactRequest {
-        FactRequest::new("sudoers_after", [self.name()])
+        FactRequest::typed::<LaterRulesFact>("sudoers_after", [self.name()])
+    }
+
+    /// The node is asked only about a file that has a firm form.
+    fn read_later_rules(&self, facts: &Facts) -> LaterRulesFact {
+        facts.read(&self.request_later_rules()).unwrap_or_default()
     }
 
     /// The file with the desired effect on this node.
     fn file_for(&self, facts: &Facts) -> &FileResource {
-        let later = facts.known_fields(&self.request_later_rules()).ok().and_then(|fields| fields.text("rules"));
-        self.firm.as_ref().filter(|_| later.as_deref() == Some("yes")).unwrap_or(&self.file)
+        self.firm.as_ref().filter(|_| self.read_later_rules(facts).requires_password).unwrap_or(&self.file)
     }
 }
 

@@ -2,6 +2,8 @@
 
 use super::account_number::warn_of_new_number;
 use super::group::check_account_name;
+use super::keys_fact::read_keys;
+use super::owned_data::OwnedDataFact;
 use super::user_attributes::UserAttributes;
 use super::user_change::UserComparison;
 use super::user_fact::{Account, OwnKey, PasswdEntry, ShellFile, UserFact, UserState};
@@ -62,6 +64,11 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(UserResource { common: from.common(from.name)?, attributes }))
 }
 
+/// `None` for a resource of another kind.
+pub fn find_user_attributes(resource: &dyn Resource) -> Option<&UserAttributes> {
+    resource.downcast::<UserResource>().map(|user| &user.attributes)
+}
+
 pub fn to_user_id(name: &str) -> ResourceId {
     ResourceId::new(KIND.name, name)
 }
@@ -89,7 +96,7 @@ impl Resource for UserResource {
     }
 
     fn request_owned_data(&self) -> Option<FactRequest> {
-        Some(FactRequest::new("owned_data", ["user", self.name()]))
+        Some(OwnedDataFact::request(self))
     }
 
     fn part_requests(&self) -> Vec<FactRequest> {
@@ -110,7 +117,7 @@ impl Resource for UserResource {
             FactAnswer::Known(_) => {
                 let own_keys = key_removal::list_keys(facts, self.name());
                 let is_unlisted = |body: &str| own_keys.iter().all(|(_, line)| !line.contains(body));
-                format!("sshd finds other keys in {}", key_removal::find_other_file(facts, self.name(), is_unlisted)?)
+                format!("sshd finds other keys in {}", read_keys(facts, self.name())?.find_other_file(is_unlisted)?)
             }
         };
 

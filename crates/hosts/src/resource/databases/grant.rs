@@ -1,21 +1,21 @@
-//! `grant`: the rights of a role on a PostgreSQL database, on what it contains, and on what is added to it later. Rights
-//! in MariaDB are in [`super::mariadb_grant`].
+//! `grant`: the rights of a user on a database, a schema or a table. The SQL is in [`postgresql_grant`] and [`mariadb_grant`].
 
-use super::database_server::{DatabaseServer, SqlAnswer, check_sql_name, expect_creation, fill_query, read_sql_answer};
-use super::grant_entries::{GrantScope, ON, SPARING, WHOLE, find_spared_grants, to_grant_entry, to_scope_entry};
+use super::database::DatabaseResource;
+use super::database_server::DatabaseServer;
+use super::database_user::DatabaseUserResource;
+use super::grant_attributes::{Grant, GrantAttributes, GrantFact, Right, SqlFlag};
+use super::grant_entries::{ON, WHOLE, to_grant_entry, to_scope_entry};
 use super::mariadb_grant;
+use super::postgresql_grant::{self, EVERYONE};
+use super::sql_answer::{SqlAnswer, expect_creation, show_steps};
 use crate::common_methods;
-use crate::resource::AttributeType::{Text, Texts};
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
-use std::collections::BTreeSet;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "grant",
     purpose: "Sets a user's rights on a database, schema or table.",
     naming: ResourceNaming::TITLE,
-    attributes: ATTRIBUTES,
+    attributes: GrantAttributes::TABLE,
     build,
     join: None,
     facts: &[],
@@ -30,165 +30,19 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    DatabaseServer::ATTRIBUTE,
-    Text.named(
-        "on",
-        "`DATABASE`, `DATABASE.SCHEMA` or `DATABASE.SCHEMA.TABLE`; in MariaDB, `DATABASE` or `DATABASE.TABLE`; \
-         write the key as `\"on\"`, in quotes",
-    )
-    .required(),
-    Text.named(
-        "to",
-        "the user; in MariaDB optionally with a host, as in `shop@10.20.0.%`; in PostgreSQL, `public` is everyone",
-    )
-    .required(),
-    Texts
-        .named(
-            "rights",
-            "what the user may do; `write` includes `read`, and only PostgreSQL has `connect` and `create`",
-        )
-        .some_of(&list_right_names())
-        .required(),
-    Attribute::ensure("`absent` revokes `rights`, or all rights if you name none"),
-];
-
-const SHUT_OUT: &str = include_str!("sql/postgresql-shut-out.sql");
-const QUERY: &str = include_str!("sql/postgresql-grant.sql");
-
-/// All roles together.
-const EVERYONE: &str = "public";
-
-/// Privileges by the kind of thing that they are for: `d` database, `n` schema, `r` table, `s` sequence.
-type Privileges = &'static [(&'static str, &'static str)];
-
-const CONNECT: Privileges = &[("d", "CONNECT")];
-const CREATE: Privileges = &[("n", "CREATE")];
-const READ: Privileges = &[("d", "CONNECT"), ("n", "USAGE"), ("r", "SELECT"), ("s", "SELECT")];
-const WRITE: Privileges = &[
-    ("d", "CONNECT"),
-    ("d", "TEMPORARY"),
-    ("n", "USAGE"),
-    ("r", "DELETE"),
-    ("r", "INSERT"),
-    ("r", "SELECT"),
-    ("r", "UPDATE"),
-    ("s", "SELECT"),
-    ("s", "USAGE"),
-];
-const ALL: Privileges = &[
-    ("d", "CONNECT"),
-    ("d", "CREATE"),
-    ("d", "TEMPORARY"),
-    ("n", "CREATE"),
-    ("n", "USAGE"),
-    ("r", "DELETE"),
-    ("r", "INSERT"),
-    ("r", "REFERENCES"),
-    ("r", "SELECT"),
-    ("r", "TRIGGER"),
-    ("r", "TRUNCATE"),
-    ("r", "UPDATE"),
-    ("s", "SELECT"),
-    ("s", "UPDATE"),
-    ("s", "USAGE"),
-];
-
-/// The words of `rights`.
-const RIGHTS: &[(&str, Privileges)] =
-    &[("connect", CONNECT), ("read", READ), ("write", WRITE), ("create", CREATE), ("all", ALL)];
-
-const fn list_right_names() -> [&'static str; RIGHTS.len()] {
-    let mut names = [""; RIGHTS.len()];
-    let mut i = 0;
-    while i < RIGHTS.len() {
-        names[i] = RIGHTS[i].0;
-        i += 1;
-    }
-    names
-}
-
-#[derive(Clone, Debug)]
+#[derive(Debug)]
 struct GrantResource {
     common: CommonAttributes,
-    server: DatabaseServer,
-    present: bool,
-    database: String,
-    /// Empty: all of them.
-    schema: String,
-    table: String,
-    to: String,
-    /// The words of the data. Empty with `ensure = "absent"`: all rights.
-    rights: Vec<String>,
-    /// For the removal of one scope: the grants of the data, whose rights stay.
-    spared: Option<Vec<GrantScope>>,
+    grant: Grant,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let server = DatabaseServer::read(from)?;
-    if server == DatabaseServer::MariaDb {
-        return mariadb_grant::build(from);
-    }
-    let (on, to) = (from.required("on")?, from.required("to")?);
-    check_sql_name(from, "`to`", &to)?;
-    let mut parts = on.split('.').map(str::to_owned);
-    let [database, schema, table] = [(); 3].map(|()| parts.next().unwrap_or_default());
-    if parts.next().is_some() || on.ends_with('.') {
-        return Err(from
-            .attribute_problem("on", &format!("is `{}`", on.escape_debug()))
-            .expected("expected `database`, `database.schema` or `database.schema.table`"));
-    }
-    for name in [&database, &schema, &table].into_iter().filter(|name| !name.is_empty() || **name == database) {
-        check_sql_name(from, "`on`", name)?;
-    }
-    let present = from.present()?;
-    let rights = read_rights(from, present, &list_right_names())?;
-    Ok(Arc::new(GrantResource {
-        common: from.common(from.name)?,
-        server,
-        present,
-        database,
-        schema,
-        table,
-        to,
-        rights,
-        spared: None,
-    }))
-}
-
-/// The list in `rights`, which may contain only words of `known`. With `ensure = "absent"`, an empty list means all rights.
-///
-/// # Errors
-/// A word is unknown, or a grant that should exist has no rights.
-pub fn read_rights(from: &ResourceAttributes<'_>, present: bool, known: &[&str]) -> Result<Vec<String>, Problem> {
-    let rights = from.list("rights")?.unwrap_or_default();
-    if let Some(unknown) = rights.iter().find(|right| !known.contains(&right.as_str())) {
-        let problem = from
-            .attribute_problem("rights", &format!("contains `{}`", unknown.escape_debug()))
-            .expected(format!("expected one of {}", known.join(", ")));
-        return Err(attributes::add_suggestion(problem, unknown, known));
-    }
-    if present && rights.is_empty() {
-        return Err(from
-            .attribute_problem("rights", "is missing")
-            .expected("expected `rights = \"read\"`, \"write\" or \"all\""));
-    }
-    Ok(rights)
-}
-
-/// The title of an operation.
-pub fn describe_grant(present: bool, rights: &[String], on: &str, to: &str) -> String {
-    let rights = if rights.is_empty() { "all".to_owned() } else { rights.join(", ") };
-    match present {
-        true => format!("grant {rights} on {on} to {to}"),
-        false => format!("revoke {rights} on {on} from {to}"),
-    }
-}
-
-/// The rights that a user loses through `steps`, which are the SQL statements that the server has planned.
-pub fn list_lost_rights(steps: &str, on: &str, to: &str) -> Vec<Revocation> {
-    let revokes = steps.split_whitespace().any(|word| word == "REVOKE");
-    Vec::from_iter(revokes.then(|| Revocation::new(format!("the old rights of database user `{to}` on `{on}`"))))
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let attributes = GrantAttributes::read(from)?;
+    let grant = match attributes.server {
+        DatabaseServer::PostgreSql => postgresql_grant::check_grant(from, attributes)?,
+        DatabaseServer::MariaDb => mariadb_grant::check_grant(from, attributes)?,
+    };
+    Ok(Arc::new(GrantResource { common: from.common(from.name)?, grant }))
 }
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
@@ -203,15 +57,21 @@ impl Resource for GrantResource {
     common_methods!("grant");
 
     fn list_entry(&self) -> ResourceId {
-        to_grant_entry(&self.to, &self.on())
+        to_grant_entry(&self.grant.attributes.to, &self.grant.attributes.on)
     }
 
     fn scope_entry(&self) -> Option<ResourceId> {
-        (self.present || self.spared.is_some()).then(|| to_scope_entry(&self.to, &self.on()))
+        let GrantAttributes { on, to, ensure, .. } = &self.grant.attributes;
+        (ensure.is_present() || self.grant.spared.is_some()).then(|| to_scope_entry(to, on))
     }
 
     fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
-        Some(Arc::new(GrantResource { spared: Some(find_spared_grants(self, declared)?), ..self.clone() }))
+        let entry = Some(self.list_entry()).filter(|entry| *entry != self.id())?;
+        let grants = declared.iter().filter_map(|(_, resource)| resource.downcast::<GrantResource>());
+        let sharing = grants.filter(|other| other.is_wanted() && other.list_entry() == entry);
+
+        let spared = Some(sharing.map(|other| other.grant.attributes.clone()).collect());
+        Some(Arc::new(GrantResource { common: self.common.clone(), grant: Grant { spared, ..self.grant.clone() } }))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -219,206 +79,140 @@ impl Resource for GrantResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::from_iter([
-            ("server", PlainValue::from(self.server.word())),
-            ("ensure", PlainValue::from(if self.present { "present" } else { "absent" })),
-            ("on", PlainValue::from(self.on())),
-            ("to", PlainValue::from(&self.to)),
-        ]);
-        if !self.rights.is_empty() {
-            wanted.set("rights", self.rights.iter().map(PlainValue::from).collect::<PlainValue>());
-        }
-        wanted
+        self.grant.attributes.to_wanted()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let answer = read_sql_answer(self, self.server, &self.request(), facts, effects)?;
-        let (none, unknown) = (FactFields::default(), FactFields::from_pairs([("granted", "true")]));
-        let (fields, later) = match answer {
-            SqlAnswer::Known(fields) => (fields, None),
-            SqlAnswer::Later(why) => (&unknown, Some(why)),
-            SqlAnswer::Nowhere(_) if !self.present && self.to != EVERYONE => return Ok(Vec::new()),
-            SqlAnswer::Nowhere(why) => match expect_creation(self, &why, Some(&self.database), effects) {
-                // A new database gives everyone some rights.
-                Ok(why) => (&none, Some(why)),
-                Err(_) if !self.present => return Ok(Vec::new()),
-                Err(problem) => return Err(problem),
-            },
-        };
-        let steps = fields.text("steps").unwrap_or_default();
-        let later = later.or_else(|| self.find_new_creator(effects));
-        if self.present {
-            self.find_missing_part(fields, effects)?;
+        let GrantAttributes { server, on, to, rights, ensure } = &self.grant.attributes;
+        let answer = server.read_answer(self, &self.request(), facts, effects)?;
+        let precondition = self.find_precondition(&answer, effects)?;
+        let blank = GrantFact::default();
+        let fact = answer.known().unwrap_or(&blank);
+
+        if ensure.is_present() {
+            self.check_nothing_is_missing(fact, effects)?;
         }
-        if steps.is_empty() && later.is_none() {
+        if fact.steps.is_empty() && precondition.is_none() {
             return Ok(Vec::new());
         }
-        let is_new = fields.text("granted").as_deref() != Some("true");
-        let verb = if is_new { OperationVerb::Create } else { OperationVerb::Change };
-        let (on, to) = (self.on(), if self.to == EVERYONE { "everyone" } else { &self.to });
-        let mut diff = ResourceDiff::default();
-        match steps.is_empty() {
-            true if self.present => diff = diff.attribute("rights", None, Some(self.rights.join(", "))),
-            true => {}
-            false => diff.text = Some(TextDiff { after: format!("{steps}\n"), ..TextDiff::default() }),
+
+        let mut diff = ResourceDiff { text: show_steps(&fact.steps), ..ResourceDiff::default() };
+        if fact.steps.is_empty() && ensure.is_present() {
+            diff.add("rights", None, Some(&rights.join(", ")));
         }
-        let statements =
-            format!("BEGIN;\n{}SELECT step FROM steps ORDER BY rank, step \\gexec\nCOMMIT;\n", self.query());
+
+        let (action, state) = match server {
+            DatabaseServer::PostgreSql => (
+                postgresql_grant::build_action(&self.grant),
+                NodeState::Value("postgresql_rights", format!("{to} in {}", self.grant.database)),
+            ),
+            DatabaseServer::MariaDb => {
+                (mariadb_grant::build_action(&self.grant), NodeState::Value("mariadb_user", to.clone()))
+            }
+        };
+        let (verb, _) = answer.choose_verb(fact.granted == SqlFlag::True);
+        let revokes = fact.steps.split_whitespace().any(|word| word == "REVOKE");
+        let lost_rights = revokes.then(|| Revocation::new(format!("the old rights of database user `{to}` on `{on}`")));
         Ok(vec![ResourceChange {
-            verb: if self.present { verb } else { OperationVerb::Remove },
-            title: describe_grant(self.present, &self.rights, &on, to) + self.spared.as_ref().map_or("", |_| SPARING),
+            verb: if ensure.is_present() { verb } else { OperationVerb::Remove },
+            title: self.describe(),
             diff,
-            revokes: list_lost_rights(&steps, &on, &self.to),
-            action: self.server.run(&self.database, &statements),
-            undo: Undo::saves([NodeState::Value("postgresql_rights", format!("{} in {}", self.to, self.database))]),
-            judged_then: later.map(ChangeNote::Precondition),
-            remarks: Vec::from_iter(self.list_shut_out(fields, effects).map(|users| ("shuts out", users))),
+            revokes: Vec::from_iter(lost_rights),
+            action,
+            undo: Undo::saves([state]),
+            judged_then: precondition,
+            remarks: Vec::from_iter(self.list_shut_out(fact, effects).map(|users| ("shuts out", users))),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            let granted = if self.present { "true" } else { "false" };
-            *fields = FactFields::from_pairs([("steps", ""), ("granted", granted)]);
-        });
-    }
-}
-
-/// The privileges of some words of `rights`, as rows of SQL.
-fn format_privileges(rights: &[String]) -> String {
-    let given = RIGHTS.iter().filter(|(word, _)| rights.iter().any(|right| right == word)).flat_map(|(_, list)| *list);
-    let rows: BTreeSet<String> = given.map(|(kind, privilege)| format!("('{kind}', '{privilege}')")).collect();
-    Vec::from_iter(rows).join(", ")
-}
-
-/// The condition of the query that leaves the privileges of `scope`, also those on its schema and its database.
-fn spare_rights(scope: &GrantScope) -> String {
-    let place = match scope.inside.as_slice() {
-        [] => "true".to_owned(),
-        [schema] => format!("g.kind = 'd' OR starts_with(g.name || '.', quote_ident('{schema}') || '.')"),
-        [schema, table, ..] => {
-            format!("g.kind = 'd' OR g.name IN (quote_ident('{schema}'), format('%I.%I', '{schema}', '{table}'))")
-        }
-    };
-    format!(" AND NOT ((g.kind, g.privilege) IN ({}) AND ({place}))", format_privileges(&scope.rights))
-}
-
-/// The same for the privileges on what is added later.
-fn spare_later_rights(scope: &GrantScope) -> String {
-    match scope.inside.as_slice() {
-        [] => " AND g.place <> ''".to_owned(),
-        [schema] => format!(" AND g.place <> ' IN SCHEMA ' || quote_ident('{schema}')"),
-        _ => String::new(),
+        let granted = if self.is_wanted() { SqlFlag::True } else { SqlFlag::False };
+        facts.put(&self.request(), &GrantFact { granted, ..GrantFact::default() });
     }
 }
 
 impl GrantResource {
-    fn on(&self) -> String {
-        let parts = [&self.database, &self.schema, &self.table];
-        parts.into_iter().filter(|part| !part.is_empty()).cloned().collect::<Vec<_>>().join(".")
-    }
-
     fn request(&self) -> FactRequest {
-        let query = format!(
-            "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
-'granted=' || EXISTS (SELECT FROM granted g WHERE g.kind <> 'd'), 'role=' || CASE WHEN id < 0 THEN 'missing' ELSE '' END,
-'part=' || CASE WHEN EXISTS (SELECT FROM things WHERE rank = {}) THEN '' ELSE 'missing' END{} FROM who",
-            self.query(),
-            if self.table.is_empty() { self.rank() } else { 3 },
-            if self.to == EVERYONE { format!(", {}", fill_query(SHUT_OUT, &[])) } else { String::new() }
-        );
-        self.server.request(&self.database, &query)
+        match self.grant.attributes.server {
+            DatabaseServer::PostgreSql => postgresql_grant::request(&self.grant),
+            DatabaseServer::MariaDb => mariadb_grant::request(&self.grant),
+        }
     }
 
-    /// The users who may connect only because everyone may, and to whom the data gives no right of their own.
-    fn list_shut_out(&self, fields: &FactFields, effects: &PlannedEffects) -> Option<String> {
-        let users = fields.text("shut_out").filter(|users| !users.is_empty())?;
-        let grants = effects.declared.iter().filter(|other| other.kind() == KIND.name && other.is_wanted());
-        let is_here = |grant: &PlainValue| {
-            grant.get("on").and_then(PlainValue::as_str).and_then(|on| on.split('.').next()) == Some(&self.database)
-        };
-        let grants: Vec<PlainValue> = grants.map(|grant| grant.wanted()).filter(is_here).collect();
-        let has_grant =
-            |user: &str| grants.iter().any(|grant| grant.get("to").and_then(PlainValue::as_str) == Some(user));
-        Some(users.lines().filter(|user| !has_grant(user)).collect::<Vec<_>>().join(", "))
-            .filter(|users| !users.is_empty())
+    /// The title of its operation.
+    fn describe(&self) -> String {
+        let GrantAttributes { on, to, rights, ensure, .. } = &self.grant.attributes;
+        let rights = if rights.is_empty() { "all".to_owned() } else { rights.join(", ") };
+        let to = if to == EVERYONE { "everyone" } else { to };
+        let exception = if self.grant.spared.is_some() { ", except what the data grants" } else { "" };
+        match ensure {
+            Ensure::Present => format!("grant {rights} on {on} to {to}{exception}"),
+            Ensure::Absent => format!("revoke {rights} on {on} from {to}{exception}"),
+        }
     }
 
-    /// 1 for a database, 2 for a schema, 3 for a table.
-    fn rank(&self) -> usize {
-        [&self.database, &self.schema, &self.table].into_iter().filter(|part| !part.is_empty()).count()
-    }
-
-    fn query(&self) -> String {
-        let privileges = format_privileges(&self.rights);
-        let nothing = "(NULL::text, NULL::text)".to_owned();
-        let (wanted, excess) = match (self.present, self.rights.is_empty()) {
-            // MAINTAIN came with version 17, and belongs to `all`.
-            (true, _) if privileges.contains("TRUNCATE") => {
-                let excess = format!("(g.kind, g.privilege) NOT IN ({privileges}, ('r', 'MAINTAIN'))");
-                (privileges, excess)
+    fn find_precondition(
+        &self,
+        answer: &SqlAnswer<GrantFact>,
+        effects: &PlannedEffects,
+    ) -> Result<Option<ChangeNote>, Problem> {
+        let Grant { attributes, database, table, .. } = &self.grant;
+        match answer {
+            _ if attributes.server == DatabaseServer::MariaDb => answer.find_precondition(self, effects),
+            SqlAnswer::Known(_) if attributes.ensure.is_present() && table.is_empty() => {
+                let creator = effects.settled.iter().find(|earlier| lets_others_make_tables(&***earlier, database));
+                let note = creator.map(|creator| format!("covers the tables that `{}` lets others make", creator.id()));
+                Ok(note.map(ChangeNote::Precondition))
             }
-            (true, _) => (privileges.clone(), format!("(g.kind, g.privilege) NOT IN ({privileges})")),
-            (false, true) => (nothing, "true".to_owned()),
-            (false, false) => (nothing, format!("(g.kind, g.privilege) IN ({privileges})")),
-        };
-        let [role, schema, table] = [&self.to, &self.schema, &self.table].map(|name| format!("'{name}'"));
-        let spared = self.spared.iter().flatten();
-        let later_excess = spared.clone().fold(excess.clone(), |all, scope| all + &spare_later_rights(scope));
-        let excess = spared.fold(excess, |all, scope| all + &spare_rights(scope));
-        let rank = self.rank().to_string();
-        let values = [
-            ("role", &role),
-            ("schema", &schema),
-            ("table", &table),
-            ("wanted", &wanted),
-            ("rank", &rank),
-            ("excess", &excess),
-            ("later_excess", &later_excess),
-        ];
-        fill_query(QUERY, &values.map(|(name, value)| (name, value.as_str())))
-    }
-
-    /// An earlier change of the plan after which another role can make tables in the database.
-    fn find_new_creator(&self, effects: &PlannedEffects) -> Option<String> {
-        let creator = effects.settled.iter().find(|resource| {
-            let wanted = resource.wanted();
-            let text = |key: &str| wanted.get(key).and_then(PlainValue::as_str).unwrap_or_default();
-            let has = |key: &str, words: &[&str]| {
-                let list = wanted.get(key).and_then(PlainValue::as_list).unwrap_or_default();
-                list.iter().filter_map(PlainValue::as_str).any(|word| words.contains(&word))
-            };
-            text("ensure") == "present"
-                && match resource.kind() {
-                    "database" => resource.name() == self.database && !text("owner").is_empty(),
-                    "database_user" => has("options", &["superuser"]),
-                    "grant" => {
-                        text("on").split('.').next() == Some(&self.database) && has("rights", &["all", "create"])
-                    }
-                    _ => false,
-                }
-        })?;
-        let is_plain = self.present && self.table.is_empty();
-        is_plain.then(|| format!("covers the tables that `{}` lets others make", creator.id()))
+            SqlAnswer::Nowhere(reason) if attributes.ensure.is_present() => {
+                expect_creation(self, reason, Some(database), effects).map(Some)
+            }
+            // A new database gives everyone some rights.
+            SqlAnswer::Nowhere(reason) if attributes.to == EVERYONE => {
+                Ok(expect_creation(self, reason, Some(database), effects).ok())
+            }
+            _ => answer.find_precondition(self, effects),
+        }
     }
 
     /// # Errors
-    /// The role, the schema or the table does not exist, and nothing in the plan creates it.
-    fn find_missing_part(&self, fields: &FactFields, effects: &PlannedEffects) -> Result<(), Problem> {
-        let is_missing = |field: &str| fields.text(field).as_deref() == Some("missing");
-        let comes = effects.changed.contains(&ResourceId::new("database_user", &self.to));
-        let problem = |what: String| path::add_place(self, Problem::new(format!("grant `{}`: {what}", self.name())));
-        if is_missing("role") && !comes {
-            return Err(problem(format!("{} has no user `{}`", self.server.title(), self.to))
-                .help(format!("declare `database_user(\"{}\", …)` before this resource", self.to)));
+    /// The user, the schema or the table does not exist, and nothing in the plan creates it.
+    fn check_nothing_is_missing(&self, fact: &GrantFact, effects: &PlannedEffects) -> Result<(), Problem> {
+        let (GrantAttributes { server, on, to, .. }, database) = (&self.grant.attributes, &self.grant.database);
+        if fact.role.is_some() && !effects.changed.contains(&ResourceId::new("database_user", to)) {
+            let arguments = to.replace('@', "\", host = \"");
+            let problem = self.problem(&format!("{} has no user `{to}`", server.title()));
+            return Err(problem.help(format!("declare `database_user(\"{arguments}\", …)` before this resource")));
         }
-        if is_missing("part") && self.rank() > 1 {
-            return Err(problem(format!("`{}` does not exist", self.on())).help(format!(
-                "create it first, or grant the rights on `{}`, with all that is added later",
-                self.database
-            )));
+        if fact.part.is_some() && on != database {
+            let help = format!("create it first, or grant the rights on `{database}`, with all that is added later");
+            return Err(self.problem(&format!("`{on}` does not exist")).help(help));
         }
         Ok(())
     }
+
+    /// The users who may connect only because everyone may, and to whom the data gives no right of their own.
+    fn list_shut_out(&self, fact: &GrantFact, effects: &PlannedEffects) -> Option<String> {
+        let mut users = fact.shut_out.clone()?;
+        for other in effects.declared.iter().filter_map(|resource| resource.downcast::<GrantResource>()) {
+            if other.is_wanted() && other.grant.database == self.grant.database {
+                users.retain(|user| *user != other.grant.attributes.to);
+            }
+        }
+        (!users.is_empty()).then(|| users.join(", "))
+    }
+}
+
+/// True if another role can make tables in the database once `resource` is applied.
+fn lets_others_make_tables(resource: &dyn Resource, database: &str) -> bool {
+    let gives_right = if let Some(GrantResource { grant, .. }) = resource.downcast() {
+        grant.database == database
+            && grant.attributes.list_rights().any(|right| matches!(right, Right::All | Right::Create))
+    } else if let Some(other) = resource.downcast::<DatabaseResource>() {
+        other.name() == database && other.attributes.owner.is_some()
+    } else {
+        resource.downcast::<DatabaseUserResource>().is_some_and(|user| user.attributes.has_option("superuser"))
+    };
+    gives_right && resource.is_wanted()
 }

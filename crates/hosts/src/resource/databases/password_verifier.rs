@@ -1,6 +1,6 @@
 //! Verifiers: the form in which database servers store passwords.
 
-use crate::resource::FactFields;
+use crate::resource::Fields;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use curve25519_dalek::edwards::EdwardsPoint;
 use hmac::{Hmac, KeyInit, Mac};
@@ -43,15 +43,33 @@ pub fn build_new_scram_verifier(password: &str, machine: &str, role: &str) -> St
     build_scram_verifier(password, salt.get(..16).unwrap_or_default(), ROUNDS)
 }
 
-/// True if PostgreSQL has this password for a role, according to the answer of `postgresql-user.sql`.
-pub fn is_scram_password(password: &str, found: &FactFields) -> bool {
-    let hash = found.text("hash").unwrap_or_default();
-    let parts = hash.strip_prefix(SCRAM).and_then(|rest| rest.split_once(':'));
-    let Some((rounds, salt)) = parts else { return false };
-    let rounds = rounds.parse().ok().filter(|rounds| (1..=MOST_ROUNDS).contains(rounds));
-    let Some((rounds, salt)) = rounds.zip(STANDARD.decode(salt).ok()) else { return false };
-    let verifier = build_scram_verifier(password, &salt, rounds);
-    found.text("password") == Some(digest::sha256(verifier.as_bytes()))
+/// The password of a role, as `postgresql-user.sql` reports it. The verifier itself never leaves the server.
+#[derive(Default, Fields)]
+pub struct StoredPassword {
+    /// The start of the verifier, with the salt.
+    hash: String,
+    /// The sha256 of the verifier; empty if the role has no password.
+    #[field(name = "password")]
+    digest: String,
+}
+
+impl StoredPassword {
+    pub fn from_verifier(verifier: &str) -> StoredPassword {
+        let (hash, _) = verifier.rsplit_once('$').unwrap_or_default();
+        StoredPassword { hash: hash.to_owned(), digest: digest::sha256(verifier.as_bytes()) }
+    }
+
+    pub fn is_set(&self) -> bool {
+        !self.digest.is_empty()
+    }
+
+    pub fn matches(&self, password: &str) -> bool {
+        let parts = self.hash.strip_prefix(SCRAM).and_then(|rest| rest.split_once(':'));
+        let Some((rounds, salt)) = parts else { return false };
+        let rounds = rounds.parse().ok().filter(|rounds| (1..=MOST_ROUNDS).contains(rounds));
+        let Some((rounds, salt)) = rounds.zip(STANDARD.decode(salt).ok()) else { return false };
+        self.digest == digest::sha256(build_scram_verifier(password, &salt, rounds).as_bytes())
+    }
 }
 
 /// Returns the verifier of MariaDB's plugin `mysql_native_password`.
@@ -91,12 +109,11 @@ mod tests {
     #[test]
     fn a_password_is_compared_with_the_salt_that_the_server_has() {
         let verifier = build_new_scram_verifier("pa ss", "m", "shop");
-        let (hash, _) = verifier.rsplit_once('$').expect("parts");
-        let found = FactFields::from_pairs([("hash", hash), ("password", &digest::sha256(verifier.as_bytes()))]);
-        assert!(is_scram_password("pa ss", &found) && !is_scram_password("pa s", &found));
-        let endless = hash.replace("$4096:", "$4000000000:");
+        let found = StoredPassword::from_verifier(&verifier);
+        assert!(found.matches("pa ss") && !found.matches("pa s"));
+        let endless = found.hash.replace("$4096:", "$4000000000:");
         for hash in ["", "md5abc", "SCRAM-SHA-256$x:y", &endless] {
-            assert!(!is_scram_password("pa ss", &FactFields::from_pairs([("hash", hash)])), "{hash}");
+            assert!(!StoredPassword { hash: hash.to_owned(), digest: String::new() }.matches("pa ss"), "{hash}");
         }
     }
 }

@@ -1,8 +1,6 @@
 //! `hostname`: the current name in the kernel, and the name after the next boot.
 
 use crate::common_methods;
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -12,7 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &[],
     build,
     join: None,
-    facts: &[("hostname", &["now saved hosts"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,
@@ -27,14 +25,28 @@ struct HostnameResource {
     common: CommonAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let label = |label: &str| {
+#[derive(Fields)]
+struct HostnameFact {
+    /// The name in the kernel.
+    now: String,
+    /// The name in /etc/hostname.
+    saved: String,
+    /// The lines of /etc/hosts, without comments.
+    hosts: Vec<String>,
+}
+
+fn request_hostname() -> FactRequest {
+    FactRequest::typed::<HostnameFact>("hostname", [])
+}
+
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let is_label = |label: &str| {
         (1..=63).contains(&label.len())
             && !label.starts_with('-')
             && !label.ends_with('-')
             && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
     };
-    if from.name.len() > 64 || !from.name.split('.').all(label) {
+    if from.name.len() > 64 || !from.name.split('.').all(is_label) {
         return Err(from
             .problem("this is not a valid hostname")
             .expected("expected letters, digits and `-`, separated by dots, at most 64 characters"));
@@ -50,30 +62,29 @@ impl Resource for HostnameResource {
     }
 
     fn requests(&self) -> Vec<FactRequest> {
-        vec![FactRequest::new("hostname", [])]
+        vec![request_hostname()]
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("name", PlainValue::from(self.name()))])
+        PlainValue::from_texts([("name", self.name())])
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts
-            .known_fields(&FactRequest::new("hostname", []))
-            .map_err(|words| path::unknown_state_problem(self, &words))?;
+        let fact: HostnameFact = facts.require(self, &request_hostname())?;
+
         let mut diff = ResourceDiff::default();
-        for name in ["now", "saved"] {
-            let found = fields.text(name).filter(|found| !found.is_empty());
-            if found.as_deref() != Some(self.name()) {
-                diff = diff.attribute(name, found, Some(self.name().to_owned()));
+        for (attribute, found) in [("now", &fact.now), ("saved", &fact.saved)] {
+            if found != self.name() {
+                diff.add(attribute, non_empty(found), Some(self.name()));
             }
         }
-        if let Some(line) = self.find_old_line(&fields.text("hosts").unwrap_or_default()) {
-            diff = diff.attribute("/etc/hosts", Some(line), Some(format!("127.0.1.1 {}", self.name())));
+        if let Some(line) = self.find_old_line(&fact.hosts) {
+            diff.add("/etc/hosts", Some(&line), Some(&self.format_hosts_line()));
         }
         if diff.attributes.is_empty() && !force {
             return Ok(Vec::new());
         }
+
         Ok(vec![ResourceChange {
             title: format!("set the hostname to {}", self.name()),
             diff,
@@ -85,21 +96,20 @@ impl Resource for HostnameResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &FactRequest::new("hostname", []), &[], |fields| {
-            fields.set("now", self.common.name.as_str());
-            fields.set("saved", self.common.name.as_str());
-            fields.set("hosts", format!("127.0.1.1 {}\n", self.common.name));
-        });
+        let (now, saved) = (self.name().to_owned(), self.name().to_owned());
+        facts.put(&request_hostname(), &HostnameFact { now, saved, hosts: vec![self.format_hosts_line()] });
     }
 }
 
 impl HostnameResource {
+    fn format_hosts_line(&self) -> String {
+        format!("127.0.1.1 {}", self.name())
+    }
+
     /// The line of 127.0.1.1 in /etc/hosts, if it has another name than the node and no other line has the node's name.
-    fn find_old_line(&self, hosts: &str) -> Option<String> {
-        let words = |line: &str| line.split_whitespace().map(str::to_owned).collect::<Vec<String>>();
-        let lines: Vec<Vec<String>> = hosts.lines().map(words).collect();
-        let is_known = lines.iter().any(|line| line.iter().skip(1).any(|word| word == self.name()));
-        let own = lines.iter().find(|line| line.first().is_some_and(|address| address == "127.0.1.1"))?;
-        (!is_known).then(|| own.join(" "))
+    fn find_old_line(&self, hosts: &[String]) -> Option<String> {
+        let is_known = hosts.iter().any(|line| line.split_whitespace().skip(1).any(|name| name == self.name()));
+        let line = hosts.iter().find(|line| line.split_whitespace().next() == Some("127.0.1.1"))?;
+        (!is_known).then(|| Vec::from_iter(line.split_whitespace()).join(" "))
     }
 }

@@ -1,19 +1,16 @@
 //! `kernel_module`: loads a kernel module now, and at every boot through a file in /etc/modules-load.d.
 
 use crate::common_methods;
-use crate::resource::AttributeType::Flag;
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "kernel_module",
     purpose: "Loads a kernel module, immediately and at every boot.",
     naming: ResourceNaming { placeholder: "NAME", meaning: "the module's name, as for `modprobe`" },
-    attributes: ATTRIBUTES,
+    attributes: KernelModuleAttributes::TABLE,
     build,
     join: None,
-    facts: &[("kernel_module", &["loaded saved"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
@@ -25,30 +22,43 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::Tool,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::ensure("`absent` unloads the module, and stops loading it at boot"),
-    Flag.named("now", "`no` leaves the running kernel alone until the next boot").defaults_to("yes"),
-];
+#[derive(Debug, Attributes, Wanted)]
+struct KernelModuleAttributes {
+    /// `absent` unloads the module, and stops loading it at boot.
+    ensure: Ensure,
+    /// `no` leaves the running kernel alone until the next boot.
+    #[attribute(not_wanted, default = "yes")]
+    now: bool,
+}
+
+#[derive(Fields)]
+struct KernelModuleFact {
+    loaded: LoadState,
+    /// True if it is loaded at boot.
+    saved: bool,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+enum LoadState {
+    No,
+    Yes,
+    #[choice(word = "built-in")]
+    BuiltIn,
+}
 
 #[derive(Debug)]
 struct KernelModuleResource {
     common: CommonAttributes,
-    present: bool,
-    /// True if the module is loaded or unloaded at once.
-    now: bool,
+    attributes: KernelModuleAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     if from.name.starts_with('-') || !from.name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b)) {
         return Err(from
             .problem("this is not a valid name of a kernel module")
             .expected("expected letters, digits, `_` and `-`"));
     }
-    Ok(Arc::new(KernelModuleResource {
-        common: from.common(from.name)?,
-        present: from.present()?,
-        now: from.boolean("now")?.unwrap_or(true),
-    }))
+    Ok(Arc::new(KernelModuleResource { common: from.common(from.name)?, attributes: Attributes::read(from)? }))
 }
 
 impl Resource for KernelModuleResource {
@@ -63,55 +73,51 @@ impl Resource for KernelModuleResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let ensure = if self.present { "present" } else { "absent" };
-        PlainValue::from_iter([("name", PlainValue::from(self.name())), ("ensure", PlainValue::from(ensure))])
+        self.attributes.to_named_wanted("name", self.name())
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let wanted = if self.present { "yes" } else { "no" };
-        let mut diff = ResourceDiff::default();
-        let is_built_in = fields.text("loaded").as_deref() == Some("built-in");
-        if is_built_in && !self.present && self.now {
-            let what =
-                format!("kernel_module `{}`: it is built into the node's kernel and cannot be unloaded", self.name());
-            return Err(path::add_place(self, Problem::new(what))
+        let fact: KernelModuleFact = facts.require(self, &self.request())?;
+        let (is_wanted, now) = (self.attributes.ensure.is_present(), self.attributes.now);
+        if fact.loaded == LoadState::BuiltIn && !is_wanted && now {
+            return Err(self
+                .problem("it is built into the node's kernel and cannot be unloaded")
                 .help("remove it from the data, or set `now = False` to remove only its file"));
         }
-        for name in ["loaded", "saved"] {
-            let found = fields.text(name).unwrap_or_else(|| "no".to_owned());
-            let found = if name == "loaded" && is_built_in { "yes".to_owned() } else { found };
-            if found != wanted && (name == "saved" || self.now) {
-                diff = diff.attribute(name, Some(found), Some(wanted.to_owned()));
-            }
+
+        let mut diff = ResourceDiff::default();
+        let is_loaded = fact.loaded != LoadState::No;
+        if now && is_loaded != is_wanted {
+            diff.add("loaded", Some(format_flag(is_loaded)), Some(format_flag(is_wanted)));
         }
-        if diff.attributes.is_empty() && !(force && self.present) {
+        if fact.saved != is_wanted {
+            diff.add("saved", Some(format_flag(fact.saved)), Some(format_flag(is_wanted)));
+        }
+        if diff.attributes.is_empty() && !(force && is_wanted) {
             return Ok(Vec::new());
         }
-        let (verb, word, function) = match self.present {
-            true => (OperationVerb::Change, "load", "kernel_module_load"),
-            false => (OperationVerb::Remove, "unload", "kernel_module_unload"),
+
+        let (verb, word, function) = match self.attributes.ensure {
+            Ensure::Present => (OperationVerb::Change, "load", "kernel_module_load"),
+            Ensure::Absent => (OperationVerb::Remove, "unload", "kernel_module_unload"),
         };
-        let creates = fields.text("saved").as_deref() != Some("yes");
         let file = format!("/etc/modules-load.d/{}.conf", self.name());
-        let now = if self.now { "now" } else { "later" };
         Ok(vec![ResourceChange {
             verb,
-            creates,
-            replaces: vec![ReplacedFile::new(&file, if creates { FoundFile::Missing } else { FoundFile::Size(0) })],
+            creates: !fact.saved,
+            replaces: vec![ReplacedFile::new(&file, if fact.saved { FoundFile::Size(0) } else { FoundFile::Missing })],
             title: format!("{word} the kernel module {}", self.name()),
             diff,
-            action: OperationAction::call(function, [self.name(), now]),
+            action: OperationAction::call(function, [self.name(), if now { "now" } else { "later" }]),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[("loaded", "no"), ("saved", "no")], |fields| {
-            let wanted = if self.present { "yes" } else { "no" };
-            fields.set("saved", wanted);
-            if self.now {
-                fields.set("loaded", wanted);
+        facts.simulate(&self.request(), |fact: &mut KernelModuleFact| {
+            fact.saved = self.attributes.ensure.is_present();
+            if self.attributes.now {
+                fact.loaded = if fact.saved { LoadState::Yes } else { LoadState::No };
             }
         });
     }
@@ -119,6 +125,6 @@ impl Resource for KernelModuleResource {
 
 impl KernelModuleResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("kernel_module", [self.common.name.as_str()])
+        FactRequest::typed::<KernelModuleFact>("kernel_module", [self.name()])
     }
 }

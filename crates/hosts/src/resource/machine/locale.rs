@@ -1,8 +1,6 @@
 //! `locale`: the system's LANG. The locale is generated if the node's libc needs that.
 
 use crate::common_methods;
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -12,7 +10,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &[],
     build,
     join: None,
-    facts: &[("locale", &["lang file have"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
@@ -27,7 +25,16 @@ struct LocaleResource {
     common: CommonAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+#[derive(Fields)]
+struct LocaleFact {
+    /// The value of LANG as it is written in `file`.
+    lang: String,
+    file: String,
+    /// The locales that `locale -a` lists.
+    have: Vec<String>,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     if from.name.starts_with('-') || !from.name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-.@".contains(&b)) {
         return Err(from.problem("this is not a valid locale").expected("expected a name such as `en_US.UTF-8`"));
     }
@@ -46,7 +53,7 @@ impl Resource for LocaleResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("name", PlainValue::from(self.name()))])
+        PlainValue::from_texts([("name", self.name())])
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -55,53 +62,49 @@ impl Resource for LocaleResource {
             // Read by login shells, before Alpine's own file sets a default.
             "alpine" => "/etc/profile.d/10-locale.sh",
             "redhat" | "suse" | "arch" => "/etc/locale.conf",
-            family => {
-                let what = format!("locale `{}`: locales are not supported on family `{family}`", self.name());
-                return Err(path::add_place(self, Problem::new(what)));
-            }
+            family => return Err(self.problem(&format!("locales are not supported on family `{family}`"))),
         };
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let found = fields.text("lang").map(|lang| lang.trim_matches('"').to_owned()).filter(|lang| !lang.is_empty());
-        let have = fields.text("have").unwrap_or_default();
-        let wanted = normalize_locale(self.name());
+
+        let fact: LocaleFact = facts.require(self, &self.request())?;
+        let (found, wanted) = (non_empty(fact.lang.trim_matches('"')), normalize_locale(self.name()));
         // musl always has this one, and no program to list it.
-        let there = have.lines().any(|known| normalize_locale(known) == wanted)
-            || (facts.family == "alpine" && wanted == "c.utf8");
+        let is_built_in = facts.family == "alpine" && wanted == "c.utf8";
+        let is_generated = is_built_in || fact.have.iter().any(|locale| normalize_locale(locale) == wanted);
+
         let mut diff = ResourceDiff::default();
-        if !there {
-            diff = diff.attribute("generated", Some("no".to_owned()), Some("yes".to_owned()));
+        let mut replaces = vec![ReplacedFile::unseen(file)];
+        if !is_generated {
+            diff.add("generated", Some("no"), Some("yes"));
+            replaces.push(ReplacedFile::unseen("/etc/locale.gen"));
         }
-        if found.as_deref().is_none_or(|found| normalize_locale(found) != normalize_locale(self.name())) {
-            diff = diff.attribute("LANG", found, Some(self.name().to_owned()));
+        if found.is_none_or(|found| normalize_locale(found) != wanted) {
+            diff.add("LANG", found, Some(self.name()));
         }
         if diff.attributes.is_empty() && !force {
             return Ok(Vec::new());
         }
+
         Ok(vec![ResourceChange {
             title: format!("set the locale to {}", self.name()),
             diff,
             action: OperationAction::call("locale_set", [&spell_charset(self.name()), file]),
-            replaces: [file]
-                .into_iter()
-                .chain((!there).then_some("/etc/locale.gen"))
-                .map(ReplacedFile::unseen)
-                .collect(),
+            replaces,
             brings: vec![Effect::Path(file.to_owned())],
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            fields.set("lang", self.common.name.as_str());
-            fields.set("have", self.common.name.as_str());
+        facts.simulate(&self.request(), |fact: &mut LocaleFact| {
+            fact.lang = self.name().to_owned();
+            fact.have = vec![self.name().to_owned()];
         });
     }
 }
 
 impl LocaleResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("locale", [self.common.name.as_str()])
+        FactRequest::typed::<LocaleFact>("locale", [self.name()])
     }
 }
 

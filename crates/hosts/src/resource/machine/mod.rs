@@ -3,7 +3,7 @@
 pub(super) mod hostname;
 pub(super) mod kernel_module;
 pub(super) mod locale;
-pub(super) mod reboot;
+pub mod reboot;
 pub(super) mod sysctl;
 mod sysctl_value;
 pub(super) mod timezone;

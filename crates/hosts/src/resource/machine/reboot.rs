@@ -1,8 +1,6 @@
 //! `reboot`: restarts the machine after a change, or if its system requires that, and goes on with the plan.
 
 use crate::common_methods;
-use crate::resource::AttributeType::{Code, Flag, Ids, Text};
-use crate::resource::files::path;
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
@@ -11,10 +9,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "reboot",
     purpose: "Reboots the node, logs in again and continues the run.",
     naming: ResourceNaming::TITLE,
-    attributes: ATTRIBUTES,
+    attributes: RebootAttributes::TABLE,
     build,
     join: None,
-    facts: &[("reboot_required", &["required why"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -24,18 +22,33 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Ids.named("triggered_by", "the node reboots after one of these resources has changed"),
-    Flag.named(
-        "where_required",
-        "`yes` reboots if `/run/reboot-required`, `needs-restarting` or a newer kernel calls for it",
-    )
-    .defaults_to("no"),
-    Text.named("timeout", "how long the node may take to return").defaults_to("10m"),
-    Code.named("test", "a shell command that must succeed after the reboot"),
-];
+#[derive(Debug, Attributes)]
+struct RebootAttributes {
+    /// The node reboots after one of these resources has changed.
+    triggered_by: Vec<ResourceId>,
+    /// `yes` reboots if `/run/reboot-required`, `needs-restarting` or a newer kernel calls for it.
+    where_required: bool,
+    /// How long the node may take to return.
+    #[attribute(default = "10m")]
+    timeout: Duration,
+    /// A shell command that must succeed after the reboot.
+    #[attribute(shown_as = Code)]
+    test: Option<String>,
+}
 
-const TIMEOUT: Duration = Duration::from_secs(600);
+/// Whether the system of a node calls for a reboot.
+#[derive(Default, Fields)]
+pub struct RebootFact {
+    pub required: bool,
+    /// The reason; empty if no reboot is required.
+    pub why: String,
+}
+
+impl RebootFact {
+    pub fn request() -> FactRequest {
+        FactRequest::typed::<RebootFact>("reboot_required", ["-"])
+    }
+}
 
 /// The restart of a machine. The run does it in several steps, since the connection ends with the machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -49,71 +62,61 @@ pub struct MachineRestart {
 #[derive(Debug)]
 struct RebootResource {
     common: CommonAttributes,
-    triggered_by: Vec<ResourceId>,
-    where_required: bool,
-    restart: MachineRestart,
+    attributes: RebootAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let reboot = RebootResource {
-        common: from.common(from.name)?,
-        triggered_by: from.ids("triggered_by")?,
-        where_required: from.boolean("where_required")?.unwrap_or(false),
-        restart: MachineRestart {
-            timeout: from.duration("timeout")?.unwrap_or(TIMEOUT),
-            test: from.text("test")?.filter(|test| !test.trim().is_empty()),
-        },
-    };
-    if reboot.triggered_by.is_empty() && !reboot.where_required {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let attributes = RebootAttributes::read(from)?;
+    if attributes.triggered_by.is_empty() && !attributes.where_required {
         return Err(from
             .problem("it would never restart the machine")
             .expected("expected `triggered_by`, or `where_required = True`"));
     }
-    Ok(Arc::new(reboot))
-}
-
-fn request_reason() -> FactRequest {
-    FactRequest::new("reboot_required", ["-"])
+    Ok(Arc::new(RebootResource { common: from.common(from.name)?, attributes }))
 }
 
 impl Resource for RebootResource {
     common_methods!("reboot");
 
     fn requests(&self) -> Vec<FactRequest> {
-        if self.where_required { vec![request_reason()] } else { Vec::new() }
+        if self.attributes.where_required { vec![RebootFact::request()] } else { Vec::new() }
     }
 
     fn wanted(&self) -> PlainValue {
         PlainValue::from_iter([
-            ("where_required", PlainValue::Bool(self.where_required)),
-            ("timeout", format_duration(self.restart.timeout).into()),
+            ("where_required", PlainValue::Bool(self.attributes.where_required)),
+            ("timeout", format_duration(self.attributes.timeout).into()),
         ])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        if !self.where_required {
+        if !self.attributes.where_required {
             return Ok(Vec::new());
         }
-        let fields =
-            facts.known_fields(&request_reason()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        if fields.text("required").as_deref() == Some("yes") {
-            return Ok(vec![self.change(fields.text("why"))]);
+
+        let fact: RebootFact = facts.require(self, &RebootFact::request())?;
+        if fact.required {
+            return Ok(vec![self.change(Some(&fact.why))]);
         }
         if !effects.any_package() {
             return Ok(Vec::new());
         }
-        let change = self.change(None);
+
+        let condition = "only if the system requires it after the packages have changed";
         Ok(vec![ResourceChange {
-            judged_then: Some(ChangeNote::Advice(
-                "only if the system requires it after the packages have changed".to_owned(),
-            )),
+            judged_then: Some(ChangeNote::Advice(condition.to_owned())),
             guard: Some(CommandGuard::only_if_restart_is_required()),
-            ..change
+            ..self.change(None)
         }])
     }
 
     fn triggers(&self) -> Vec<ResourceTrigger> {
-        self.triggered_by.iter().map(|on| ResourceTrigger { on: on.clone(), action: TriggerAction::Run }).collect()
+        self.attributes
+            .triggered_by
+            .iter()
+            .cloned()
+            .map(|on| ResourceTrigger { on, action: TriggerAction::Run })
+            .collect()
     }
 
     fn fire(&self, _what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
@@ -123,26 +126,28 @@ impl Resource for RebootResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        if self.where_required {
-            let fields = FactFields::from_pairs([("required", "no"), ("why", "")]);
-            facts.insert(request_reason(), FactAnswer::Known(fields));
+        if self.attributes.where_required {
+            facts.put(&RebootFact::request(), &RebootFact::default());
         }
     }
 }
 
 impl RebootResource {
-    fn change(&self, why: Option<String>) -> ResourceChange {
-        let MachineRestart { timeout, test } = &self.restart;
-        let shown = [("required", why), ("test", test.clone()), ("timeout", Some(format_duration(*timeout)))];
-        let attribute = |(name, after): (&str, Option<String>)| {
-            after.map(|after| AttributeDiff { name: name.to_owned(), before: None, after: Some(after) })
-        };
+    fn change(&self, reason: Option<&str>) -> ResourceChange {
+        let timeout = self.attributes.timeout;
+        let test = self.attributes.test.as_deref().filter(|test| !test.trim().is_empty());
+
+        let mut diff = ResourceDiff::default();
+        diff.attributes.extend(reason.map(|reason| AttributeDiff::new("required", None, Some(reason))));
+        diff.attributes.extend(test.map(|test| AttributeDiff::new("test", None, Some(test))));
+        diff.add("timeout", None, Some(&format_duration(timeout)));
+
         ResourceChange {
             verb: OperationVerb::Run,
             title: format!("restart the machine: {}", self.name()),
-            diff: ResourceDiff { attributes: shown.into_iter().filter_map(attribute).collect(), text: None },
+            diff,
             action: OperationAction::script("restart_machine\n"),
-            restart: Some(self.restart.clone()),
+            restart: Some(MachineRestart { timeout, test: test.map(str::to_owned) }),
             ..ResourceChange::default()
         }
     }

@@ -1,8 +1,6 @@
 //! `timezone`: the target of /etc/localtime, and the content of /etc/timezone if that exists.
 
 use crate::common_methods;
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -15,7 +13,7 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: &[],
     build,
     join: None,
-    facts: &[("timezone", &["link has_text text zone"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Restored,
@@ -30,13 +28,26 @@ struct TimezoneResource {
     common: CommonAttributes,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let good = |part: &str| {
+#[derive(Fields)]
+struct TimezoneFact {
+    /// The target of /etc/localtime; empty if that is no symlink.
+    link: String,
+    /// True if /etc/timezone exists.
+    has_text: bool,
+    /// The first line of /etc/timezone.
+    text: String,
+    /// True if the node has the wanted zone.
+    #[field(name = "zone")]
+    has_zone: bool,
+}
+
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let is_part = |part: &str| {
         !part.is_empty()
             && !part.starts_with('.')
             && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"+-_.".contains(&b))
     };
-    if !from.name.split('/').all(good) {
+    if !from.name.split('/').all(is_part) {
         return Err(from
             .problem("this is not a valid time zone")
             .expected("expected a name such as `Europe/Berlin` or `UTC`"));
@@ -56,62 +67,56 @@ impl Resource for TimezoneResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("name", PlainValue::from(self.name()))])
+        PlainValue::from_texts([("name", self.name())])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        let link = fields.text("link").unwrap_or_default();
-        let found = link.rsplit_once("zoneinfo/").map(|(_, zone)| zone.to_owned());
+        let fact: TimezoneFact = facts.require(self, &self.request())?;
+        let found = fact.link.rsplit_once("zoneinfo/").map(|(_, zone)| zone);
+
         let mut diff = ResourceDiff::default();
-        if found.as_deref() != Some(self.name()) {
-            diff = diff.attribute("zone", found, Some(self.name().to_owned()));
+        if found != Some(self.name()) {
+            diff.add("zone", found, Some(self.name()));
         }
-        if fields.text("has_text").as_deref() == Some("yes") && fields.text("text").as_deref() != Some(self.name()) {
-            diff = diff.attribute("/etc/timezone", fields.text("text"), Some(self.name().to_owned()));
+        if fact.has_text && fact.text != self.name() {
+            diff.add("/etc/timezone", Some(&fact.text), Some(self.name()));
         }
         if diff.attributes.is_empty() && !force {
             return Ok(Vec::new());
         }
-        let has_text = fields.text("has_text").as_deref() == Some("yes");
-        let files = [has_text.then_some("/etc/timezone"), link.is_empty().then_some("/etc/localtime")];
-        let mut expected = None;
-        if fields.text("zone").as_deref() != Some("yes") {
-            if !effects.any_package() {
-                return Err(self.missing_zone_problem());
-            }
-            expected = Some(format!("/usr/share/zoneinfo/{} must come with a package", self.name()));
+
+        let zone_file = self.zone_file();
+        if !fact.has_zone && !effects.any_package() {
+            return Err(self
+                .problem(&format!("the node has no {zone_file}"))
+                .help("declare the package `tzdata` before it, or correct the name"));
         }
+
+        let precondition = (!fact.has_zone).then(|| format!("{zone_file} must come with a package"));
+        let files = [fact.has_text.then_some("/etc/timezone"), fact.link.is_empty().then_some("/etc/localtime")];
         Ok(vec![ResourceChange {
             title: format!("set the time zone to {}", self.name()),
             diff,
             action: OperationAction::call("timezone_set", [self.name()]),
-            judged_then: expected.map(ChangeNote::Precondition),
+            judged_then: precondition.map(ChangeNote::Precondition),
             replaces: files.into_iter().flatten().map(ReplacedFile::unseen).collect(),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            fields.set("link", format!("/usr/share/zoneinfo/{}", self.common.name));
-            fields.set("text", self.common.name.as_str());
-            fields.set("zone", "yes");
+        facts.simulate(&self.request(), |fact: &mut TimezoneFact| {
+            *fact = TimezoneFact { link: self.zone_file(), text: self.name().to_owned(), has_zone: true, ..*fact };
         });
     }
 }
 
 impl TimezoneResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("timezone", [self.common.name.as_str()])
+        FactRequest::typed::<TimezoneFact>("timezone", [self.name()])
     }
 
-    fn missing_zone_problem(&self) -> Problem {
-        let problem = Problem::new(format!("timezone `{0}`: the node has no /usr/share/zoneinfo/{0}", self.name()))
-            .help("declare the package `tzdata` before it, or correct the name");
-        match self.common.place {
-            Some(place) => problem.at(place),
-            None => problem,
-        }
+    fn zone_file(&self) -> String {
+        format!("/usr/share/zoneinfo/{}", self.name())
     }
 }

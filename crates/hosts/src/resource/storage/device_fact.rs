@@ -1,15 +1,24 @@
 //! What a node says about a block device or a file that may hold a filesystem.
 
-use crate::resource::{FactRequest, Fields};
+use crate::resource::{Choice, FactRequest, Fields, non_empty};
 
 #[derive(Fields)]
 pub struct DeviceFact {
     /// Whether the node can make a filesystem of the wanted type.
-    pub tool: Option<bool>,
+    pub tool: ToolState,
     /// For swap: the bytes that a file at this path can have; empty if its folder is missing.
     pub room: String,
     #[field(flatten)]
     pub device: Device,
+}
+
+/// The facts of tests omit it, and then have the tool.
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+pub enum ToolState {
+    #[choice(word = "yes")]
+    Installed,
+    #[choice(word = "no")]
+    Missing,
 }
 
 #[derive(Fields)]
@@ -30,10 +39,10 @@ pub struct DeviceContent {
     pub kind: String,
     pub label: String,
     pub uuid: String,
-    /// The bytes of a file.
+    /// The bytes of a file; empty for a block device.
     pub size: String,
     /// The bytes of a block device.
-    pub capacity: String,
+    pub capacity: u64,
     /// `DEVICE LABEL` of each other device that /etc/fstab finds by its label.
     pub other_labels: Vec<String>,
 }
@@ -50,6 +59,20 @@ impl DeviceFact {
             Device::Missing => None,
             Device::Block(content) | Device::File(content) => Some(content),
         }
+    }
+
+    pub fn has_type(&self, kind: &str) -> bool {
+        self.content().is_some_and(|content| content.kind == kind)
+    }
+
+    /// `None` unless it is a file.
+    pub fn file_size(&self) -> Option<u64> {
+        self.content()?.size.parse().ok()
+    }
+
+    /// What the device holds, in words; `None` if it is empty or missing.
+    pub fn holds(&self) -> Option<&str> {
+        non_empty(&self.content()?.holds)
     }
 
     /// Gives the device a filesystem with a UUID, and lets `change` describe it.

@@ -2,8 +2,8 @@
 
 use super::mount::MountResource;
 use super::mount_attributes::MountEnsure;
-use crate::resource::files::path::{add_place, is_below, unknown_state_problem};
-use crate::resource::{FactRequest, Facts, PlannedEffects, Resource};
+use crate::resource::files::path::is_below;
+use crate::resource::{FactRequest, Facts, Fields, PlannedEffects, Resource};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
 
@@ -12,14 +12,26 @@ pub const HOME_FACT: &str = "leaving_home";
 
 const UNMOUNT: &str = "unmount it on the node, or declare its mount() with `ensure = \"absent\"` before this";
 
+#[derive(Fields)]
+struct MountsFact {
+    /// The folder without symlinks; `None` if it does not exist.
+    real: Option<String>,
+    /// The mount points at or below it.
+    mounts: Vec<String>,
+    /// Two lines for each path in it that a mount shows: the path, and the mount point.
+    sources: Option<Vec<String>>,
+    /// For a home: why it is not that of its user alone; may be empty.
+    shared: Option<String>,
+}
+
 /// The request for a folder. A symlink at `path` is followed only if `path` ends with a slash.
 pub fn request_mounts(path: &str) -> FactRequest {
-    FactRequest::new(FACT, [path])
+    FactRequest::typed::<MountsFact>(FACT, [path])
 }
 
 /// The request for the home of a user, if it is not `new_home` already.
 pub fn request_home_mounts(user: &str, new_home: Option<&str>) -> FactRequest {
-    FactRequest::new(HOME_FACT, [user, new_home.unwrap_or("-")])
+    FactRequest::typed::<MountsFact>(HOME_FACT, [user, new_home.unwrap_or("-")])
 }
 
 /// The mount points of one folder after the earlier operations of a plan.
@@ -43,15 +55,18 @@ impl<'a> MountsBelow<'a> {
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<MountsBelow<'a>, Problem> {
-        let fields = facts.known_fields(request).map_err(|words| unknown_state_problem(resource, &words))?;
-        let real = fields.text("real").unwrap_or_else(|| folder.to_owned());
+        let fact: MountsFact = facts.require(resource, request)?;
+        let real = fact.real.unwrap_or_else(|| folder.to_owned());
         let rename = |point: &str| match point.strip_prefix(&real).filter(|_| is_below(point, &real)) {
             Some(rest) => format!("{folder}{rest}"),
             None => point.to_owned(),
         };
-        let mut points: BTreeSet<String> = fields.text("mounts").unwrap_or_default().lines().map(rename).collect();
-        let lines: Vec<String> = fields.text("sources").unwrap_or_default().lines().map(rename).collect();
-        let mut sources: Vec<_> = lines.iter().cloned().zip(lines.iter().skip(1).cloned()).step_by(2).collect();
+
+        let mut points = BTreeSet::from_iter(fact.mounts.iter().map(|point| rename(point)));
+        let source_lines = fact.sources.unwrap_or_default();
+        let mut sources =
+            Vec::from_iter(source_lines.as_chunks().0.iter().map(|[path, point]| (rename(path), rename(point))));
+
         for earlier in &effects.settled {
             let Some(mount) = earlier.downcast::<MountResource>() else { continue };
             let point = rename(mount.name());
@@ -72,10 +87,8 @@ impl<'a> MountsBelow<'a> {
     /// The folder has a mount point for which `is_affected` is true.
     pub fn reject(&self, is_affected: impl Fn(&str) -> bool) -> Result<(), Problem> {
         let Some(point) = self.points.iter().find(|point| is_affected(point)) else { return Ok(()) };
-        let what = format!("{} `{}`: {point} is a mount point", self.resource.kind(), self.resource.name());
-        Err(add_place(self.resource, Problem::new(what))
-            .expected("expected a folder without mount points, since their files would be changed or removed, too")
-            .help(UNMOUNT))
+        let expected = "expected a folder without mount points, since their files would be changed or removed, too";
+        Err(self.resource.problem(&format!("{point} is a mount point")).expected(expected).help(UNMOUNT))
     }
 
     /// # Errors
@@ -83,10 +96,8 @@ impl<'a> MountsBelow<'a> {
     pub fn reject_removal(&self, is_removed: impl Fn(&str) -> bool) -> Result<(), Problem> {
         self.reject(&is_removed)?;
         let Some((source, point)) = self.sources.iter().find(|(source, _)| is_removed(source)) else { return Ok(()) };
-        let what = format!("{} `{}`: {source} is mounted on {point}", self.resource.kind(), self.resource.name());
-        Err(add_place(self.resource, Problem::new(what))
-            .expected("expected a folder that no mount uses, since the mount would lose its files")
-            .help(UNMOUNT))
+        let expected = "expected a folder that no mount uses, since the mount would lose its files";
+        Err(self.resource.problem(&format!("{source} is mounted on {point}")).expected(expected).help(UNMOUNT))
     }
 }
 
@@ -122,10 +133,9 @@ pub fn check_leaving_home(
     effects: &PlannedEffects,
 ) -> Result<(), Problem> {
     let request = request_home_mounts(user.name(), new_home);
-    let shared = facts.known_fields(&request).ok().and_then(|fields| fields.text("shared"));
+    let shared = facts.require::<MountsFact>(user, &request)?.shared;
     if let Some(why) = shared.filter(|why| new_home.is_none() && !why.is_empty()) {
-        let problem = Problem::new(format!("user `{}`: {why}", user.name()));
-        return Err(add_place(user, problem).help("leave out `remove_home`"));
+        return Err(user.problem(&why).help("leave out `remove_home`"));
     }
     MountsBelow::read(user, home.trim_end_matches('/'), &request, facts, effects)?.reject_removal(|_| true)
 }

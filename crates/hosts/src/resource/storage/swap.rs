@@ -18,11 +18,11 @@ pub struct SwapResource {
 }
 
 #[derive(Fields)]
-struct SwapFact {
+pub struct SwapFact {
     /// True if the kernel uses it.
-    now: bool,
+    pub now: bool,
     /// Its line of /etc/fstab.
-    saved: String,
+    pub saved: String,
 }
 
 /// The start of the resource's name. It is followed by the source, which distinguishes several swaps.

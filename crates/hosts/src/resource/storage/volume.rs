@@ -1,14 +1,12 @@
 //! `volume`: a logical volume of LVM. It grows and never shrinks.
 
+mod volume_fact;
 mod volume_group;
 
-use super::filesystem::request_device;
+use super::device_fact::request_device;
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Text, Texts};
-use crate::resource::fact_simulation::simulate_answer;
-use crate::resource::files::path;
 use crate::resource::*;
-use volume_group::GroupSpace;
+use volume_fact::{GroupSpace, VOLUME_FACT, VolumeFact, VolumeState};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "volume",
@@ -17,10 +15,10 @@ pub const KIND: ResourceKind = ResourceKind {
         placeholder: "NAME",
         meaning: "the logical volume's name; its device is `/dev/GROUP/NAME`",
     },
-    attributes: ATTRIBUTES,
+    attributes: VolumeAttributes::TABLE,
     build,
     join: None,
-    facts: &[("volume", &["tool group=no", "tool group=yes total free extent size members filesystem"])],
+    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,
@@ -30,12 +28,18 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::Device,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("group", "the volume group").required(),
-    Text.named("size", "the volume's size, such as `20G`, `50%VG` or `100%FREE`").required(),
-    Flag.named("grow", "`no` keeps the size of an existing volume").defaults_to("yes"),
-    Texts.named("devices", "all devices of the volume group; suil adds empty devices, and never removes a device"),
-];
+#[derive(Debug, Attributes)]
+struct VolumeAttributes {
+    /// The volume group.
+    group: String,
+    /// The volume's size, such as `20G`, `50%VG` or `100%FREE`.
+    size: VolumeSize,
+    /// `no` keeps the size of an existing volume.
+    #[attribute(default = "yes")]
+    grow: bool,
+    /// All devices of the volume group; suil adds empty devices, and never removes a device.
+    devices: Vec<String>,
+}
 
 /// ext4 and XFS leave the end of a device unused if it is too small for a group of blocks.
 const UNUSED_END: u64 = 32 << 20;
@@ -43,11 +47,7 @@ const UNUSED_END: u64 = 32 << 20;
 #[derive(Debug)]
 struct VolumeResource {
     common: CommonAttributes,
-    group: String,
-    size: VolumeSize,
-    grow: bool,
-    /// The devices of which the group is made. Those that an existing group lacks are added.
-    devices: Vec<String>,
+    attributes: VolumeAttributes,
 }
 
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -57,6 +57,29 @@ enum VolumeSize {
     Percent(u64),
     /// All that is free.
     Rest,
+}
+
+impl AttributeValue for VolumeSize {
+    fn read(given: &GivenAttribute<'_>) -> Result<VolumeSize, Problem> {
+        let text = given.text()?;
+        let size = match text.strip_suffix("%VG") {
+            Some(number) => number.parse().ok().filter(|percent| (1..=100).contains(percent)).map(VolumeSize::Percent),
+            None if text == "100%FREE" => Some(VolumeSize::Rest),
+            None => parse_size(&text).map(VolumeSize::Bytes),
+        };
+        let expected = "expected a size such as `20G`, `50%VG` or `100%FREE`";
+        size.ok_or_else(|| given.problem(&format!("is `{}`", text.escape_debug())).expected(expected))
+    }
+}
+
+impl VolumeSize {
+    fn describe(&self) -> String {
+        match self {
+            VolumeSize::Bytes(bytes) => format_size(*bytes),
+            VolumeSize::Percent(percent) => format!("{percent}%VG"),
+            VolumeSize::Rest => "100%FREE".to_owned(),
+        }
+    }
 }
 
 /// Reads a size such as `20G` in bytes. The units are powers of 1024.
@@ -83,123 +106,65 @@ pub fn format_size(bytes: u64) -> String {
     }
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let is_name = |name: &str| {
         !name.is_empty()
             && !name.starts_with(['-', '.'])
             && name.chars().all(|c| c.is_ascii_alphanumeric() || "+_.-".contains(c))
     };
-    let group = from.required("group")?;
-    if !is_name(from.name) || !is_name(&group) {
+    let attributes = VolumeAttributes::read(from)?;
+    if !is_name(from.name) || !is_name(&attributes.group) {
         return Err(from
             .problem("this is not a valid name of a volume and its group")
             .expected("expected letters, digits and `+_.-`"));
     }
-    let text = from.required("size")?;
-    let percent = text.strip_suffix("%VG").and_then(|part| part.parse().ok()).filter(|part| (1..=100).contains(part));
-    let size = match (text.as_str(), percent) {
-        ("100%FREE", _) => VolumeSize::Rest,
-        (_, Some(percent)) => VolumeSize::Percent(percent),
-        _ => VolumeSize::Bytes(parse_size(&text).ok_or_else(|| {
-            from.attribute_problem("size", &format!("is `{}`", text.escape_debug()))
-                .expected("expected a size such as `20G`, `50%VG` or `100%FREE`")
-        })?),
-    };
-    let devices = from.list("devices")?.unwrap_or_default();
-    for device in &devices {
+    for device in &attributes.devices {
         from.absolute_path("device", device)?;
     }
+
     // Two groups may each have a volume of this name.
-    let common = from.common(format!("{group}/{}", from.name))?;
-    Ok(Arc::new(VolumeResource { common, group, size, grow: from.boolean("grow")?.unwrap_or(true), devices }))
+    Ok(Arc::new(VolumeResource { common: from.common(format!("{}/{}", attributes.group, from.name))?, attributes }))
 }
 
 impl Resource for VolumeResource {
     common_methods!("volume");
 
     fn requests(&self) -> Vec<FactRequest> {
-        std::iter::once(self.request()).chain(self.devices.iter().map(|device| request_device(device, ""))).collect()
+        let devices = self.attributes.devices.iter().map(|device| request_device(device, ""));
+        std::iter::once(self.request()).chain(devices).collect()
     }
 
     fn wanted(&self) -> PlainValue {
-        let size = match self.size {
-            VolumeSize::Bytes(bytes) => format_size(bytes),
-            VolumeSize::Percent(percent) => format!("{percent}%VG"),
-            VolumeSize::Rest => "100%FREE".to_owned(),
-        };
+        let VolumeAttributes { group, size, grow, .. } = &self.attributes;
         PlainValue::from_iter([
-            ("group", PlainValue::from(&self.group)),
-            ("size", PlainValue::from(size)),
-            ("grow", PlainValue::from(self.grow)),
+            ("group", PlainValue::from(group)),
+            ("size", size.describe().into()),
+            ("grow", (*grow).into()),
         ])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let fields = facts.known_fields(&self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
-        if fields.text("tool").as_deref() == Some("no") && !effects.any_package() {
-            let problem = Problem::new(format!("volume `{}`: LVM is not installed on the node", self.name()));
-            return Err(path::add_place(self, problem).help("declare package(\"lvm2\") before it"));
+        let fact: VolumeFact = facts.require(self, &self.request())?;
+        if matches!(fact, VolumeFact::NoLvm) && !effects.any_package() {
+            return Err(self.problem("LVM is not installed on the node").help("declare package(\"lvm2\") before it"));
         }
-        let device = format!("/dev/{}", self.name());
-        let mut changes = Vec::new();
-        if has_group(fields) || effects.has(&Effect::Path(format!("/dev/{}", self.group))) {
-            changes.extend(self.extend_group(facts));
-        } else {
-            changes.push(self.make_group(facts)?);
-        }
-        let space = self.find_group_space(facts);
-        let (found, free, is_known) = (read_number(fields, "size"), space.free, space.total > 0);
-        let wanted = self.find_wanted_size(found, space);
-        if found > 0 && wanted <= found {
-            changes.extend(self.grow_filesystem(fields));
-            return Ok(changes);
-        }
-        if is_known && (wanted == 0 || wanted - found > free) {
-            let what = format!(
-                "volume `{}`: it needs {} more, and the group has {} free",
-                self.name(),
-                format_size(wanted.saturating_sub(found)),
-                format_size(free)
-            );
-            return Err(path::add_place(self, Problem::new(what))
-                .help("choose another `size`, or add an empty device to `devices`"));
-        }
-        let (verb, title, function) = match found {
-            0 => (OperationVerb::Create, "create the volume", "volume_make"),
-            _ => (OperationVerb::Change, "grow the volume", "volume_grow"),
-        };
-        let (flag, amount) = match self.size {
-            VolumeSize::Bytes(bytes) => ("-L", format!("{bytes}b")),
-            VolumeSize::Percent(percent) => ("-l", format!("{percent}%VG")),
-            VolumeSize::Rest if found > 0 => ("-l", "+100%FREE".to_owned()),
-            VolumeSize::Rest => ("-l", "100%FREE".to_owned()),
-        };
-        let before = (found > 0).then(|| format_size(found));
-        let after = if is_known {
-            format_size(wanted)
-        } else {
-            self.wanted().get("size").map(PlainValue::to_json_line).unwrap_or_default()
-        };
-        changes.push(ResourceChange {
-            verb,
-            title: format!("{title} {}", self.name()),
-            diff: ResourceDiff::default().attribute("size", before, Some(after.trim_matches('"').to_owned())),
-            action: OperationAction::call(function, [self.name(), flag, &amount]),
-            brings: vec![Effect::Path(device), Effect::Path(format!("/dev/{}", self.group))],
-            ..ResourceChange::default()
-        });
-        Ok(changes)
+
+        let found = fact.to_state();
+        let has_group = found.is_some() || effects.has(&self.to_group_effect());
+        let group_change = if has_group { self.extend_group(facts) } else { Some(self.make_group(facts)?) };
+        let volume_change = self.change_volume(&found.unwrap_or_default(), self.find_group_space(facts))?;
+        Ok(group_change.into_iter().chain(volume_change).collect())
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let found = facts.known_fields(&self.request()).map_or(0, |fields| read_number(fields, "size"));
-        let space = self.find_group_space(facts);
+        let state = self.read_state(facts).unwrap_or_default();
+        let (found, space) = (state.size.parse().unwrap_or(0), self.find_group_space(facts));
         let size = self.find_wanted_size(found, space).max(found).max(1);
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            fields.set("size", size.to_string());
-            fields.set("filesystem", "");
-        });
-        self.simulate_group(facts, GroupSpace { free: space.free.saturating_sub(size - found), ..space });
+
+        let members = self.simulate_added_devices(facts, &state.members);
+        let state = VolumeState { size: size.to_string(), filesystem: String::new(), ..state };
+        facts.put(&self.request(), &VolumeFact::Group(state));
+        self.simulate_group(facts, GroupSpace { free: space.free.saturating_sub(size - found), ..space }, &members);
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
@@ -209,13 +174,56 @@ impl Resource for VolumeResource {
 
 impl VolumeResource {
     fn request(&self) -> FactRequest {
-        FactRequest::new("volume", [self.name()])
+        FactRequest::typed::<VolumeFact>(VOLUME_FACT, [self.name()])
+    }
+
+    /// `None` if the group does not exist, or if the fact is unknown.
+    fn read_state(&self, facts: &Facts) -> Option<VolumeState> {
+        facts.read::<VolumeFact>(&self.request()).ok()?.to_state()
+    }
+
+    fn to_group_effect(&self) -> Effect {
+        Effect::Path(format!("/dev/{}", self.attributes.group))
+    }
+
+    fn change_volume(&self, state: &VolumeState, space: GroupSpace) -> Result<Option<ResourceChange>, Problem> {
+        let found = state.size.parse().unwrap_or(0);
+        let wanted = self.find_wanted_size(found, space);
+        if found > 0 && wanted <= found {
+            return Ok(self.grow_filesystem(state.filesystem.parse().unwrap_or(0), found));
+        }
+
+        let is_space_known = space.total > 0;
+        if is_space_known && (wanted == 0 || wanted - found > space.free) {
+            let (needed, free) = (format_size(wanted - found), format_size(space.free));
+            let problem = self.problem(&format!("it needs {needed} more, and the group has {free} free"));
+            return Err(problem.help("choose another `size`, or add an empty device to `devices`"));
+        }
+
+        let (verb, title, function) = match found {
+            0 => (OperationVerb::Create, "create the volume", "volume_make"),
+            _ => (OperationVerb::Change, "grow the volume", "volume_grow"),
+        };
+        let (flag, amount) = match &self.attributes.size {
+            VolumeSize::Bytes(bytes) => ("-L", format!("{bytes}b")),
+            VolumeSize::Rest if found > 0 => ("-l", "+100%FREE".to_owned()),
+            share => ("-l", share.describe()),
+        };
+        let after = if is_space_known { format_size(wanted) } else { self.attributes.size.describe() };
+        Ok(Some(ResourceChange {
+            verb,
+            title: format!("{title} {}", self.name()),
+            diff: ResourceDiff::of("size", (found > 0).then(|| format_size(found)).as_deref(), Some(&after)),
+            action: OperationAction::call(function, [self.name(), flag, &amount]),
+            brings: vec![Effect::Path(format!("/dev/{}", self.name())), self.to_group_effect()],
+            ..ResourceChange::default()
+        }))
     }
 
     /// The size in bytes for a volume that has `found` now.
     fn find_wanted_size(&self, found: u64, space: GroupSpace) -> u64 {
-        match self.size {
-            _ if found > 0 && !self.grow => found,
+        match self.attributes.size {
+            _ if found > 0 && !self.attributes.grow => found,
             VolumeSize::Bytes(bytes) => bytes.div_ceil(space.extent).saturating_mul(space.extent),
             VolumeSize::Percent(percent) => space.total / 100 * percent / space.extent * space.extent,
             VolumeSize::Rest => found.saturating_add(space.free),
@@ -223,24 +231,14 @@ impl VolumeResource {
     }
 
     /// The change for a filesystem that has not grown with its volume.
-    fn grow_filesystem(&self, fields: &FactFields) -> Option<ResourceChange> {
-        let (size, used) = (read_number(fields, "size"), read_number(fields, "filesystem"));
-        (self.grow && used > 0 && size.saturating_sub(used) > UNUSED_END).then(|| ResourceChange {
+    fn grow_filesystem(&self, used: u64, size: u64) -> Option<ResourceChange> {
+        (self.attributes.grow && used > 0 && size.saturating_sub(used) > UNUSED_END).then(|| ResourceChange {
             title: format!("grow the filesystem on {}", self.name()),
-            diff: ResourceDiff::default().attribute("size", Some(format_size(used)), Some(format_size(size))),
+            diff: ResourceDiff::of("size", Some(&format_size(used)), Some(&format_size(size))),
             action: OperationAction::call("filesystem_grow", [format!("/dev/{}", self.name()).as_str()]),
             ..ResourceChange::default()
         })
     }
-}
-
-fn has_group(fields: &FactFields) -> bool {
-    fields.text("group").as_deref() == Some("yes")
-}
-
-/// 0 if the field is empty.
-fn read_number(fields: &FactFields, name: &str) -> u64 {
-    fields.text(name).and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
 #[cfg(test)]

@@ -1,0 +1,63 @@
+//! What a node says about the keys with which a user may log in.
+
+use crate::resource::{FactRequest, Facts, Fields, non_empty};
+
+#[derive(Fields)]
+pub enum KeysFact {
+    #[field(account = "missing")]
+    NoAccount,
+    #[field(account = "present")]
+    Account(UserKeys),
+}
+
+#[derive(Default, Fields)]
+pub struct UserKeys {
+    /// Empty for a user whom an earlier operation creates.
+    home: String,
+    /// The content of `~/.ssh/authorized_keys`, if that exists.
+    pub content: Option<Vec<u8>>,
+    /// If sshd may read other files: the path of each file that it reads, a tab, and the bodies of its keys.
+    key_files: Option<Vec<String>>,
+    /// The path for whose owner or mode sshd ignores the keys, as `PATH is OWNER:GROUP MODE`; may be empty.
+    #[field(name = "unsafe")]
+    pub unsafe_path: Option<String>,
+}
+
+pub fn request_keys(user: &str) -> FactRequest {
+    FactRequest::typed::<KeysFact>("authorized_keys", [user])
+}
+
+/// `None` if the user does not exist, or if the fact is unknown.
+pub fn read_keys(facts: &Facts, user: &str) -> Option<UserKeys> {
+    facts.read::<KeysFact>(&request_keys(user)).ok()?.into_keys()
+}
+
+impl KeysFact {
+    /// `None` if the user does not exist.
+    pub fn into_keys(self) -> Option<UserKeys> {
+        if let KeysFact::Account(keys) = self { Some(keys) } else { None }
+    }
+}
+
+impl UserKeys {
+    /// The file that suil writes.
+    pub fn find_file(&self) -> Option<String> {
+        non_empty(&self.home).map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')))
+    }
+
+    pub fn to_text(&self) -> String {
+        String::from_utf8_lossy(self.content.as_deref().unwrap_or_default()).into_owned()
+    }
+
+    /// The path of each file that sshd reads, and the bodies of its keys.
+    pub fn list_sshd_files(&self) -> impl Iterator<Item = (&str, &str)> {
+        self.key_files.iter().flatten().filter_map(|line| line.split_once('\t'))
+    }
+
+    /// A file that suil does not write, and in which sshd finds such a key. `is_sought` gets the base64 part of a key.
+    pub fn find_other_file(&self, is_sought: impl Fn(&str) -> bool) -> Option<&str> {
+        let managed_file = self.find_file()?;
+        let mut other_files = self.list_sshd_files().filter(|(path, _)| *path != managed_file);
+        other_files.find(|(_, keys)| keys.split_whitespace().any(&is_sought)).map(|(path, _)| path)
+    }
+}
