@@ -2,7 +2,8 @@
 //!
 //! If the template is known, a weak secret can be guessed from the sha256 of the whole file as easily as from its own.
 
-use super::{FactAnswer, Facts, FileContent, OperationAction, Resource, ResourceDiff, TextDiff};
+use super::files::path::{PATH_FACT, PathDigest};
+use super::{FactAnswer, Facts, Fields, FileContent, OperationAction, Resource, ResourceDiff, TextDiff};
 use std::sync::Arc;
 use suil_base::core::{Mask, digest, secret_digest};
 
@@ -28,8 +29,8 @@ pub fn cover_contents(diff: &ResourceDiff, action: &OperationAction) {
 /// Marks the desired and the present contents of a resource that depends on a secret.
 pub fn cover_resource(resource: &dyn Resource, facts: &Facts) {
     resource.hashed_contents().into_iter().for_each(|content| secret_digest::cover_sha256(&digest::sha256(content)));
-    for request in resource.requests().iter().filter(|request| request.kind == super::files::path::PATH_FACT) {
-        if let Some(sha256) = facts.known_fields(request).ok().and_then(|fields| fields.text("sha256")) {
+    for request in resource.requests().iter().filter(|request| request.kind == PATH_FACT) {
+        if let Ok(PathDigest { sha256: Some(sha256), .. }) = facts.read(request) {
             secret_digest::cover_sha256(&sha256);
         }
     }
@@ -52,12 +53,12 @@ fn list_contents<'a>(diff: &'a ResourceDiff, action: &'a OperationAction) -> imp
 /// Marks contents on the node that differ from the desired ones: they may contain an earlier secret, which no run knows
 /// any more.
 pub fn cover_found(facts: &Facts) {
-    for (request, answer) in facts.iter().filter(|(request, _)| request.kind == super::files::path::PATH_FACT) {
+    for (request, answer) in facts.iter().filter(|(request, _)| request.kind == PATH_FACT) {
         let FactAnswer::Known(fields) = answer else { continue };
-        let Some(sha256) = fields.bytes("sha256") else { continue };
-        let is_wanted = request.args.get(1).is_some_and(|wanted| wanted.trim_start_matches('=').as_bytes() == sha256);
+        let Some(sha256) = PathDigest::from_fields(fields).sha256 else { continue };
+        let is_wanted = request.args.get(1).is_some_and(|wanted| wanted.trim_start_matches('=') == sha256);
         if !is_wanted && secret_digest::has_lasting_key() {
-            secret_digest::cover_sha256(&String::from_utf8_lossy(sha256));
+            secret_digest::cover_sha256(&sha256);
         }
     }
 }

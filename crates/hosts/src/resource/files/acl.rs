@@ -2,10 +2,9 @@
 
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Text};
-use crate::resource::fact_simulation::simulate_answer;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "acl",
@@ -14,10 +13,10 @@ pub const KIND: ResourceKind = ResourceKind {
         placeholder: "PATH",
         meaning: "the absolute path of a file or folder, optionally followed by `: USER`",
     },
-    attributes: ATTRIBUTES,
+    attributes: AclAttributes::TABLE,
     build,
     join: None,
-    facts: &[("acl", &["tool account entries"])],
+    facts: &[],
     // The file itself belongs to another resource, or to none.
     footprint: |_| Footprint::without_paths(Reach::Paths),
     tools: &["setfacl"],
@@ -30,13 +29,47 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("user", "the user who gets the rights").in_id().required_when("without `group`"),
-    Text.named("group", "the group that gets the rights, instead of a user").in_id(),
-    Text.named("rights", "any of `r`, `w` and `x`, or `\"-\"` for none").required(),
-    Flag.named("default", "`yes` sets the entry that new files in the folder inherit").defaults_to("no"),
-    Attribute::ensure("`absent` removes the entry"),
-];
+#[derive(Attributes)]
+struct AclAttributes {
+    /// The user who gets the rights.
+    #[attribute(in_id, required_when = "without `group`", read = GivenAttribute::account)]
+    user: Option<String>,
+    /// The group that gets the rights, instead of a user.
+    #[attribute(in_id, read = GivenAttribute::account)]
+    group: Option<String>,
+    /// Any of `r`, `w` and `x`, or `"-"` for none.
+    #[attribute(required)]
+    rights: Option<String>,
+    /// `yes` sets the entry that new files in the folder inherit.
+    default: bool,
+    /// `absent` removes the entry.
+    ensure: Ensure,
+}
+
+#[derive(Fields)]
+struct AclFact {
+    tool: AclTool,
+    /// The number of the account; empty if it does not exist.
+    account: String,
+    /// All entries of the path, with numbers for the accounts.
+    entries: String,
+}
+
+/// Without `getfacl`, the entries are not known.
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+enum AclTool {
+    #[choice(word = "yes")]
+    Installed,
+    #[choice(word = "no")]
+    Missing,
+}
+
+impl AclFact {
+    /// The rights in the entry that begins with `start`.
+    fn find_rights(&self, start: &str) -> Option<u32> {
+        self.entries.lines().find_map(|line| line.strip_prefix(start)).map(parse_rights)
+    }
+}
 
 const LETTERS: [(char, u32); 3] = [('r', 4), ('w', 2), ('x', 1)];
 
@@ -56,25 +89,26 @@ struct AclResource {
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
-    let (tag, account) = match (from.account("user")?, from.account("group")?) {
+    let attributes = AclAttributes::read(from)?;
+    let (tag, account) = match (attributes.user, attributes.group) {
         (Some(name), None) => ("user", name),
         (None, Some(name)) => ("group", name),
         _ => return Err(from.problem("it needs exactly one account").expected("expected `user` or `group`")),
     };
-    let rights = match from.present()? {
-        true => Some(from.required("rights")?),
-        false => None,
+    let rights = match attributes.rights {
+        _ if attributes.ensure.is_absent() => None,
+        None => return Err(from.missing_problem("rights")),
+        Some(text) if text.is_empty() || text.contains(|c| !"rwx-".contains(c)) => {
+            return Err(from
+                .attribute_problem("rights", &format!("is `{}`", text.escape_debug()))
+                .expected("expected letters such as `rw` or `r-x`, or `-` for none"));
+        }
+        Some(text) => Some(parse_rights(&text)),
     };
-    if let Some(text) = rights.as_ref().filter(|text| text.is_empty() || text.contains(|c| !"rwx-".contains(c))) {
-        let what = format!("`rights` is `{}`", text.escape_debug());
-        return Err(from
-            .problem(&what)
-            .about_attribute("rights")
-            .expected("expected letters such as `rw` or `r-x`, or `-` for none"));
-    }
-    let list = if from.boolean("default")?.unwrap_or(false) { "default:" } else { "" };
+
+    let list = if attributes.default { "default:" } else { "" };
     let common = from.common(format!("{path}: {list}{tag}:{account}"))?;
-    Ok(Arc::new(AclResource { common, path, list, tag, account, rights: rights.as_deref().map(parse_rights) }))
+    Ok(Arc::new(AclResource { common, path, list, tag, account, rights }))
 }
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
@@ -115,72 +149,62 @@ impl Resource for AclResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let unknown = |words: String| path::unknown_state_problem(self, &words);
-        let found = PathState::read(facts, &self.request_path()).map_err(unknown)?;
+        let found: PathState = facts.require(self, &self.request_path())?;
         path::reject_stray_link(self, &found)?;
-        let fields = facts.known_fields(&self.request()).map_err(unknown)?;
-        let (kind, access) = found.follow_links();
-        let exists = *kind != PathType::Missing;
-        let is_read = !exists || fields.bytes("tool") != Some(b"no");
-        let entries = fields.text("entries").filter(|_| exists).unwrap_or_default();
-        let read = |start: String| entries.lines().find_map(|line| line.strip_prefix(&start)).map(parse_rights);
-        let account = fields.text("account").filter(|number| !number.is_empty());
-        let before = account.as_ref().and_then(|number| read(format!("{}{}:{number}:", self.list, self.tag)));
-        // The rights of the group in the mode are the mask, which limits all entries.
-        let mask =
-            if self.list.is_empty() { access.mode.map(|mode| mode >> 3 & 7) } else { read("default:mask::".into()) };
-        let wider = mask.zip(self.rights).map(|(mask, rights)| (mask, mask | rights)).filter(|(old, new)| old != new);
-        if before == self.rights && wider.is_none() && is_read && !(force && self.rights.is_some()) {
+        let mut fact: AclFact = facts.require(self, &self.request())?;
+        if found.is_missing() {
+            fact.entries.clear();
+        }
+
+        let is_read = found.is_missing() || fact.tool == AclTool::Installed;
+        let number = non_empty(&fact.account);
+        let before = number.and_then(|number| fact.find_rights(&format!("{}{}:{number}:", self.list, self.tag)));
+        let wider_mask = self.find_wider_mask(&found, &fact);
+        if before == self.rights && wider_mask.is_none() && is_read && !(force && self.rights.is_some()) {
             return Ok(Vec::new());
         }
-        let judged_then =
-            self.check_target(kind, account.is_some(), wider.is_some(), effects)?.map(ChangeNote::Precondition);
+
+        let note = self.check_target(found.follow_links().0, number.is_some(), wider_mask.is_some(), effects)?;
         let mut diff =
             ResourceDiff::default().attribute("rights", before.map(format_rights), self.rights.map(format_rights));
-        if let Some((old, new)) = wider {
-            diff = diff.attribute("mask", Some(format_rights(old)), Some(format_rights(new)));
+        if let Some((old, new)) = wider_mask {
+            diff.add("mask", Some(&format_rights(old)), Some(&format_rights(new)));
         }
         let (verb, word) = match (self.rights, before) {
             (None, _) => (OperationVerb::Remove, "remove"),
             (_, None) if is_read => (OperationVerb::Create, "set"),
             _ => (OperationVerb::Change, "set"),
         };
-        let account = account.as_deref().filter(|_| self.rights.is_none()).unwrap_or(&self.account);
-        let is_first_default = !self.list.is_empty() && verb == OperationVerb::Create && !entries.contains(self.list);
-        let tidies = match self.list.is_empty() {
-            true => !effects.has_declared_mode(&self.path),
-            false => NodeMemory::read(facts).managed.is_made(&self.to_default_entry()),
-        };
-        let guards_access = found.is_access_path(&self.path);
 
-        let mut action = self.build_action(account, self.rights, tidies);
-        if verb == OperationVerb::Change && self.list.is_empty() && tidies && wider.is_none() {
-            action.surround("", &(suil_base::core::shell::join(["acl_narrow_mask", &self.path]) + "\n"));
+        let tidies = self.may_tidy(facts, effects);
+        let mut action = self.build_action(number, tidies);
+        if verb == OperationVerb::Change && !self.is_default() && tidies && wider_mask.is_none() {
+            action.surround("", &(shell::join(["acl_narrow_mask", &self.path]) + "\n"));
         }
+
+        let is_first_default = self.is_default() && verb == OperationVerb::Create && !fact.entries.contains(self.list);
         Ok(vec![ResourceChange {
             verb,
             title: format!("{word} the ACL {}", self.name()),
             diff,
             action,
             made_parts: is_first_default.then(|| self.to_default_entry()).into_iter().collect(),
-            judged_then,
-            guards_access,
+            judged_then: note.map(ChangeNote::Precondition),
+            guards_access: found.is_access_path(&self.path),
             undo: Undo::saves([NodeState::Value("acl", self.path.clone())]),
             ..ResourceChange::default()
         }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let mask = self.rights.filter(|_| self.list.is_empty()).unwrap_or(0) << 3;
-        path::simulate_path(facts, &self.path, &self.request_path(), |fields| {
-            if let Some(mode) = fields.text("mode").and_then(|mode| path::parse_mode(&mode)) {
-                fields.set("mode", path::format_mode(mode | mask));
-            }
+        let mask = self.rights.filter(|_| !self.is_default()).unwrap_or(0) << 3;
+        path::simulate_state(facts, &self.request_path(), |state| {
+            state.access.mode = state.access.mode.map(|mode| mode | mask)
         });
+
         let entry = self.rights.map(|rights| format!("{}{}:0:{}", self.list, self.tag, format_rights(rights)));
-        simulate_answer(facts, &self.request(), &[], |fields| {
-            *fields = FactFields::from_pairs([("account", "0"), ("entries", entry.as_deref().unwrap_or_default())]);
-        });
+        let fact = AclFact { tool: AclTool::Installed, account: "0".to_owned(), entries: entry.unwrap_or_default() };
+        facts.put(&self.request(), &fact);
     }
 }
 
@@ -190,16 +214,37 @@ impl AclResource {
     }
 
     fn request(&self) -> FactRequest {
-        FactRequest::new(KIND.name, [self.path.as_str(), self.list, self.tag, &self.account])
+        FactRequest::typed::<AclFact>(KIND.name, [self.path.as_str(), self.list, self.tag, &self.account])
     }
 
-    /// `account` is the number if it is known, since an earlier operation may remove the name.
-    fn build_action(&self, account: &str, rights: Option<u32>, tidies: bool) -> OperationAction {
-        let words = [self.path.as_str(), self.list, self.tag, account];
-        match rights {
-            Some(rights) => OperationAction::call("acl_set", words.into_iter().chain([rights.to_string().as_str()])),
-            None => OperationAction::call("acl_remove", words.into_iter().chain(tidies.then_some("tidy"))),
+    fn is_default(&self) -> bool {
+        !self.list.is_empty()
+    }
+
+    /// The present and the needed mask, if the rights exceed it. It limits all entries, and is the rights of the group in the mode.
+    fn find_wider_mask(&self, found: &PathState, fact: &AclFact) -> Option<(u32, u32)> {
+        let mask =
+            if self.is_default() { fact.find_rights("default:mask::")? } else { found.follow_links().1.mode? >> 3 & 7 };
+        let needed = mask | self.rights?;
+        (needed != mask).then_some((mask, needed))
+    }
+
+    /// True if the mask, or the whole default list, is only there for the entries.
+    fn may_tidy(&self, facts: &Facts, effects: &PlannedEffects) -> bool {
+        if self.is_default() {
+            NodeMemory::read(facts).managed.is_made(&self.to_default_entry())
+        } else {
+            !effects.has_declared_mode(&self.path)
         }
+    }
+
+    /// A removal uses the `number` of the account if it is known, since an earlier operation may remove the name.
+    fn build_action(&self, number: Option<&str>, tidies: bool) -> OperationAction {
+        let Some(rights) = self.rights else {
+            let entry = [self.path.as_str(), self.list, self.tag, number.unwrap_or(&self.account)];
+            return OperationAction::call("acl_remove", entry.into_iter().chain(tidies.then_some("tidy")));
+        };
+        OperationAction::call("acl_set", [self.path.as_str(), self.list, self.tag, &self.account, &rights.to_string()])
     }
 
     /// The entry in the node's list which says that the folder had no default ACL before.
@@ -218,21 +263,23 @@ impl AclResource {
         widens_mask: bool,
         effects: &PlannedEffects,
     ) -> Result<Option<String>, Problem> {
-        let problem = |what: String| path::add_place(self, Problem::new(format!("acl `{}`: {what}", self.name())));
         if self.rights.is_none() {
             return Ok(None);
         }
-        if !matches!(kind, PathType::Missing | PathType::Directory)
-            && (*kind != PathType::File || !self.list.is_empty())
-        {
-            let wanted = if self.list.is_empty() { "a file or a directory" } else { "a directory" };
-            return Err(problem(format!("the path is {}", kind.noun())).expected(format!("expected {wanted}")));
+
+        let fits =
+            matches!(kind, PathType::Missing | PathType::Directory) || *kind == PathType::File && !self.is_default();
+        if !fits {
+            let wanted = if self.is_default() { "a directory" } else { "a file or a directory" };
+            return Err(self.problem(&format!("the path is {}", kind.noun())).expected(format!("expected {wanted}")));
         }
-        if widens_mask && self.list.is_empty() && effects.has_declared_mode(&self.path) {
-            return Err(problem("the mode of the path does not allow these rights".to_owned())
+        if widens_mask && !self.is_default() && effects.has_declared_mode(&self.path) {
+            return Err(self
+                .problem("the mode of the path does not allow these rights")
                 .note("with an ACL, the rights of the group in a mode are the limit for all entries")
                 .help("give the group these rights in `mode` of the file or directory"));
         }
+
         let name = self.account.clone();
         let brings_account = effects.has(&if self.tag == "user" { Effect::User(name) } else { Effect::Group(name) });
         let lacking = [
@@ -243,7 +290,7 @@ impl AclResource {
         let mut note = None;
         for (name, comes) in lacking.into_iter().flatten() {
             if !comes && !effects.any_package() {
-                return Err(problem(format!("`{name}` does not exist")).help("declare it before this resource"));
+                return Err(self.problem(&format!("`{name}` does not exist")).help("declare it before this resource"));
             }
             note = Some(format!("`{name}` must come with an earlier operation"));
         }

@@ -18,7 +18,7 @@ struct CopiedFile {
 ///
 /// # Errors
 /// The source is not a valid path.
-pub fn build(from: &ResourceAttributes<'_>, source: &str, file: FileResource) -> Result<Arc<dyn Resource>, Problem> {
+pub fn build(from: &ResourceAttributes<'_>, source: &str, file: FileResource) -> BuiltResource {
     let source = from.absolute_path("`source`", source)?;
     if source == file.path {
         return Err(from
@@ -37,8 +37,7 @@ impl Resource for CopiedFile {
     file_methods!("file");
 
     fn requests(&self) -> Vec<FactRequest> {
-        let folder = path::request_path(path::parent_folder(&self.file.path), ContentDetail::Nothing);
-        vec![self.request(), folder, self.source_request()]
+        vec![self.request(), path::request_parent(&self.file.path), self.source_request()]
     }
 
     fn wanted(&self) -> PlainValue {
@@ -48,12 +47,12 @@ impl Resource for CopiedFile {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let read =
-            |request| PathState::read(facts, &request).map_err(|words| path::unknown_state_problem(self, &words));
-        let (found, source) = (read(self.request())?, read(self.source_request())?);
-        if self.file.keep && *found.follow_links().0 != PathType::Missing {
+        let found: PathState = facts.require(self, &self.request())?;
+        let source: PathState = facts.require(self, &self.source_request())?;
+        if self.file.keep && !found.is_missing() {
             return Ok(Vec::new());
         }
+
         let comes = self.comes_earlier(&source, effects);
         match source.follow_links().0 {
             _ if comes => {}
@@ -61,6 +60,7 @@ impl Resource for CopiedFile {
             PathType::File => return Err(path::unknown_state_problem(self, &format!("cannot read {}", self.source))),
             other => return Err(self.source_problem(other)),
         }
+
         let sha256 = source.sha256.filter(|_| !comes);
         let mut changes =
             self.with_content(source.size, sha256.clone()).compare_found(&found, facts, effects, force)?;
@@ -83,9 +83,8 @@ impl Resource for CopiedFile {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let found = PathState::read(facts, &self.source_request()).ok();
-        let (size, sha256) = found.map_or((0, None), |found| (found.size, found.sha256));
-        self.with_content(size, sha256).simulate(facts);
+        let source: PathState = facts.read(&self.source_request()).unwrap_or_default();
+        self.with_content(source.size, source.sha256).simulate(facts);
     }
 }
 
@@ -100,9 +99,8 @@ impl CopiedFile {
 
     /// True if an earlier operation writes the source, so that its content is not known yet.
     fn comes_earlier(&self, source: &PathState, effects: &PlannedEffects) -> bool {
-        let is_missing = *source.follow_links().0 == PathType::Missing;
         let brings = |effect: &Effect| matches!(effect, Effect::Path(made) if path::is_below(&self.source, made));
-        effects.brought.iter().any(brings) || (is_missing && effects.any_package())
+        effects.brought.iter().any(brings) || (source.is_missing() && effects.any_package())
     }
 
     /// The file with the content of the source. It is never uploaded: the node copies it.
@@ -123,8 +121,8 @@ impl CopiedFile {
             }
         }
         let real = change.action.uploads.pop().and_then(|upload| upload.beside).unwrap_or_default();
-        let words = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real]);
-        change.action.surround(&format!("stage_copy {words}\nset -- \"$staged\"\n"), "");
+        let arguments = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real]);
+        change.action.surround(&format!("stage_copy {arguments}\nset -- \"$staged\"\n"), "");
     }
 
     fn source_problem(&self, found: &PathType) -> Problem {
@@ -132,8 +130,7 @@ impl CopiedFile {
             PathType::Missing => "does not exist on the node".to_owned(),
             other => format!("is {}", other.noun()),
         };
-        let what = format!("file `{}`: its source `{}` {what}", self.name(), self.source);
-        let problem = path::add_place(self, Problem::new(what)).expected("expected a file");
+        let problem = self.problem(&format!("its source `{}` {what}", self.source)).expected("expected a file");
         match found {
             PathType::Missing => problem.help("declare the resource that makes it before this one"),
             PathType::Directory => problem.help("to copy a folder, use a `command` with `cp -a` and `creates`"),

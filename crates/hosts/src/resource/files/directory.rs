@@ -1,11 +1,13 @@
 //! `directory`: owner, group and mode of a folder. Missing parent folders are created.
 
-use super::file_access;
+use super::ChangeResult;
+use super::access_below::AccessBelow;
+use super::file::FileResource;
 use super::file_access::DesiredAccess;
-use super::folder_content::{AccessBelow, ExclusiveFolder, PathList};
+use super::folder_content::{ExclusiveFolder, PathList};
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::common_methods;
-use crate::resource::AttributeType::{Flag, Text, Texts};
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -14,10 +16,10 @@ pub const KIND: ResourceKind = ResourceKind {
     name: "directory",
     purpose: "Manages a folder, and creates missing parents.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the folder's absolute path" },
-    attributes: ATTRIBUTES,
+    attributes: DirectoryAttributes::TABLE,
     build,
     join: None,
-    facts: &[("access_below", &["missing", "count list"]), ("strays", &["count list"])],
+    facts: &[],
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Partial,
@@ -26,29 +28,35 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Attribute::OWNER,
-    Attribute::GROUP,
-    Text.named("initial_group", "the group for a new folder; an existing folder keeps its group").for_stock_modules(),
-    Text.named("mode", "the permissions in octal, such as `0750`").if_omitted("unchanged, or `0755` if new"),
-    Flag.named("parents", "`yes` gives newly created parents the same owner, group and mode").defaults_to("no"),
-    Flag.named(
-        "recursive",
-        "`yes` also sets the owner, group and permissions of everything inside, without making files executable",
-    )
-    .defaults_to("no"),
-    Texts.named(
-        "only",
-        "the resources that may be in the folder, such as `file /srv/app/a.conf`; everything else in it is deleted",
-    ),
-    Attribute::ensure("`absent` removes the folder if it is empty"),
-    Flag.named("purge", "`yes` lets `ensure: absent` delete a folder with its contents").defaults_to("no"),
-];
+#[derive(Attributes)]
+struct DirectoryAttributes {
+    #[attribute(flatten)]
+    ownership: Ownership,
+    /// The group for a new folder; an existing folder keeps its group.
+    #[attribute(read = GivenAttribute::account, for_stock_modules)]
+    initial_group: Option<String>,
+    /// The permissions in octal, such as `0750`.
+    #[attribute(if_omitted = "unchanged, or `0755` if new")]
+    mode: Option<Mode>,
+    /// `yes` gives newly created parents the same owner, group and mode.
+    parents: bool,
+    /// `yes` also sets the owner, group and permissions of everything inside, without making files executable.
+    recursive: bool,
+    /// The resources that may be in the folder, such as `file /srv/app/a.conf`; everything else in it is deleted.
+    #[attribute(shown_as = Texts)]
+    only: Option<Vec<ResourceId>>,
+    /// `absent` removes the folder if it is empty.
+    ensure: Ensure,
+    /// `yes` lets `ensure: absent` delete a folder with its contents.
+    purge: bool,
+}
+
+const DEFAULT_MODE: u32 = 0o755;
 
 pub const ENTRIES_FACT: &str = "folder_entries";
 
 #[derive(Debug)]
-struct DirectoryResource {
+pub(super) struct DirectoryResource {
     common: CommonAttributes,
     access: DesiredAccess,
     /// The access of a folder that does not exist yet.
@@ -58,51 +66,51 @@ struct DirectoryResource {
     present: bool,
     /// True if `absent` removes the folder with its content, and not only an empty folder.
     purge: bool,
-    below: Option<AccessBelow>,
+    pub below: Option<AccessBelow>,
     only: Option<ExclusiveFolder>,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
-    let present = from.present()?;
-    let purge = from.boolean("purge")?.unwrap_or(false);
+    let DirectoryAttributes { ownership, initial_group, mode, parents, recursive, only, ensure, purge } =
+        Attributes::read(from)?;
+
+    let present = ensure.is_present();
     if purge && present {
         return Err(from
             .attribute_problem("purge", "is only valid with `ensure = \"absent\"`")
             .expected("expected `ensure = \"absent\"` as well"));
     }
-    if !present && path.matches('/').count() < 2 {
+    if !present && is_top_level(&path) {
         return Err(from.problem("a top-level folder of a node is never removed").expected("expected a deeper path"));
     }
-    let access = DesiredAccess::read(from, 0o755, false)?;
-    let recursive = from.boolean("recursive")?.unwrap_or(false);
-    let only = ExclusiveFolder::read(from, &path)?;
+
+    let only = only.map(|only| ExclusiveFolder::new(from, &path, only)).transpose()?;
     if !present && (recursive || only.is_some()) {
         return Err(from
             .problem("it is absent, but `recursive` or `only` is set")
             .about_attribute("only")
             .expected("expected one of the two"));
     }
-    let (owner, group) = (access.owner.as_deref(), access.group.as_deref());
-    if recursive && owner.is_none() && group.is_none() && access.mode.is_none() {
+
+    let access = DesiredAccess::new(ownership, mode, DEFAULT_MODE, false);
+    if recursive && access.given().is_empty() {
         return Err(from
             .attribute_problem("recursive", "is set, but changes nothing")
             .expected("expected `owner`, `group` or `mode`"));
     }
-    if recursive && path.matches('/').count() < 2 {
+    if recursive && is_top_level(&path) {
         return Err(from
             .attribute_problem("recursive", "would change everything in a top-level folder of the node")
             .expected("expected a deeper path"));
     }
+
     Ok(Arc::new(DirectoryResource {
-        below: recursive.then(|| AccessBelow::new(&path, owner, group, access.mode)),
+        below: recursive.then(|| AccessBelow { folder: path.clone(), access: access.clone() }),
         only,
-        initial_access: DesiredAccess {
-            group: access.group.clone().or(from.account("initial_group")?),
-            ..access.clone()
-        },
+        initial_access: DesiredAccess { group: access.group.clone().or(initial_group), ..access.clone() },
         access,
-        shares_access: present && from.boolean("parents")?.unwrap_or(false),
+        shares_access: parents,
         present,
         purge,
         common: from.common(path)?,
@@ -110,26 +118,26 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
 }
 
 /// The meaning of a `file` with `or_directory` on a node where its path is a folder. A top-level folder is never removed.
-pub(super) fn build_instead_of_file(
-    from: &ResourceAttributes<'_>,
-    path: &str,
-) -> Result<Option<Arc<dyn Resource>>, Problem> {
-    let present = from.present()?;
-    if !present && path.matches('/').count() < 2 {
-        return Ok(None);
+pub(super) fn build_instead_of_file(file: &FileResource) -> Option<Arc<dyn Resource>> {
+    if !file.present && is_top_level(&file.path) {
+        return None;
     }
 
-    let access = DesiredAccess::read(from, 0o755, false)?;
-    Ok(Some(Arc::new(DirectoryResource {
-        common: from.common(path.to_owned())?,
+    let access = DesiredAccess { default_mode: DEFAULT_MODE, ..file.access.clone() };
+    Some(Arc::new(DirectoryResource {
+        common: file.common.clone(),
         initial_access: access.clone(),
         access,
         shares_access: false,
-        present,
-        purge: !present,
+        present: file.present,
+        purge: !file.present,
         below: None,
         only: None,
-    })))
+    }))
+}
+
+fn is_top_level(path: &str) -> bool {
+    path::parent_folder(path) == "/"
 }
 
 impl Resource for DirectoryResource {
@@ -145,14 +153,11 @@ impl Resource for DirectoryResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("path", self.name());
+        let mut wanted = PlainValue::from_texts([("path", self.name())]);
         wanted.set("ensure", if self.present { "present" } else { "absent" });
         if self.present {
             self.access.wanted(&mut wanted);
-            if self.below.is_some() {
-                wanted.set("recursive", true);
-            }
+            self.below.is_some().add_to(&mut wanted, "recursive");
         } else {
             wanted.set("purge", self.purge);
         }
@@ -160,79 +165,21 @@ impl Resource for DirectoryResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found =
-            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let mut found: PathState = facts.require(self, &self.request())?;
         if !self.present {
             return self.remove(&found, facts, effects);
         }
+
         path::reject_stray_link(self, &found)?;
-
-        // The `creates` of an earlier command does not say whether it is a file or a folder.
-        let is_guessed =
-            facts.known_fields(&self.request()).is_ok_and(|fields| fields.bytes("type_is_guessed").is_some());
-        let found = if is_guessed && found.kind == PathType::File {
-            PathState { kind: PathType::Missing, ..found }
-        } else {
-            found
-        };
-
-        let (kind, there) = found.follow_links();
-        let through = found.format_through(self.name());
-        let path = shell::quote(self.name());
-        let words = match kind {
-            PathType::Directory => self.access.script_arguments(&found, Some(there)),
-            _ => self.initial_access.script_arguments(&found, None),
-        };
-        let mut changes = Vec::new();
-        let mut change = match kind {
-            // A broken symlink is in the way.
-            PathType::Missing if found.kind == PathType::Missing => {
-                if effects.is_filled(self.name()) {
-                    changes.extend(self.compare_below(facts, true)?);
-                    let list = &node_memory::NodeMemory::read(facts).managed;
-                    changes.extend(
-                        self.only.as_ref().map(|only| only.spare_formerly_empty(list).build_expected_removal(effects)),
-                    );
-                }
-                ResourceChange {
-                    verb: OperationVerb::Create,
-                    title: format!("make directory {}{through}", self.name()),
-                    diff: ResourceDiff { attributes: self.initial_access.new_attributes(&found), text: None },
-                    action: ActionCode::MakeDirectory { path: self.name().to_owned(), access: words }.into(),
-                    ..ResourceChange::default()
-                }
-            }
-            PathType::Directory => {
-                let attributes = self.access.differs(&found, there);
-                changes.extend(self.compare_below(facts, force)?);
-                let only = self.only.as_ref().map(|only| only.compare(self, facts, effects)).transpose()?.flatten();
-                changes.extend(only);
-                if attributes.is_empty() && !force {
-                    return Ok(changes);
-                }
-                ResourceChange {
-                    title: format!(
-                        "set {} of {}{through}",
-                        super::file::format_attribute_names(&attributes),
-                        self.name()
-                    ),
-                    diff: ResourceDiff { attributes, text: None },
-                    action: OperationAction::script(format!("set_access {path} {words}\n")),
-                    ..ResourceChange::default()
-                }
-            }
-            other => return Err(path::wrong_type_problem(self, &found.kind, other)),
-        };
-        change.brings = vec![Effect::Path(self.name().to_owned())];
-        change.guards_access = found.is_access_path(self.name());
-        change.undo = Undo::saves([NodeState::Access(self.name().to_owned())]);
-        let mut parents = Vec::new();
-        if change.verb == OperationVerb::Create {
-            let missing = self.find_missing_parents(facts, effects);
-            change.made_parents = missing.iter().map(|(folder, _)| ResourceId::new(KIND.name, folder)).collect();
-            parents = self.make_parents(&missing);
+        if found.is_type_guessed && found.kind == PathType::File {
+            found.kind = PathType::Missing;
         }
-        Ok(parents.into_iter().chain([change]).chain(changes).collect())
+        match found.follow_links().0 {
+            // A broken symlink is in the way.
+            PathType::Missing if found.kind == PathType::Missing => self.create(&found, facts, effects),
+            PathType::Directory => self.update(&found, facts, effects, force),
+            other => Err(path::wrong_type_problem(self, &found.kind, other)),
+        }
     }
 
     fn tools(&self) -> Vec<&'static str> {
@@ -252,29 +199,35 @@ impl Resource for DirectoryResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        self.below.iter().for_each(|below| below.simulate(facts));
-        self.only.iter().for_each(|only| only.simulate(facts));
-        let above = self.parent_folders().into_iter().filter(|_| self.present);
-        for folder in above {
-            facts.update(path::PATH_FACT, folder, |_, answer| {
-                if let FactAnswer::Known(fields) = answer
-                    && path::is_missing(fields)
-                {
-                    fields.set("type", "directory");
-                    DesiredAccess { owner: None, group: None, mode: None, default_mode: 0o755, whole: true }
-                        .simulate(fields, "", true);
+        let below = self.below.iter().map(AccessBelow::request);
+        for request in below.chain(self.only.iter().map(ExclusiveFolder::request)) {
+            facts.put(&request, &PathList::default());
+        }
+        if !self.present {
+            return path::simulate_state(facts, &self.request(), PathState::simulate_removal);
+        }
+
+        for folder in self.parent_folders() {
+            path::simulate_known_state(facts, folder, |state| {
+                if state.is_missing() {
+                    // This holds for a broken symlink, too.
+                    state.kind = PathType::Missing;
+                    DesiredAccess::of_new_path(DEFAULT_MODE).simulate(state, PathType::Directory);
                 }
             });
         }
-        path::simulate_path(facts, self.name(), &self.request(), |fields| {
-            if self.present {
-                let made = path::is_missing(fields);
-                let prefix = path::simulate_type(fields, "directory");
-                self.access.simulate(fields, prefix, made);
-            } else {
-                *fields = path::build_missing_fields(fields);
-            }
-        });
+        path::simulate_state(facts, &self.request(), |state| self.access.simulate(state, PathType::Directory));
+    }
+}
+
+/// The common part of the changes that create a folder or its parents.
+fn begin_creation(folder: &str, attributes: Vec<AttributeDiff>) -> ResourceChange {
+    ResourceChange {
+        verb: OperationVerb::Create,
+        diff: ResourceDiff { attributes, text: None },
+        brings: vec![Effect::Path(folder.to_owned())],
+        undo: Undo::saves([NodeState::Access(folder.to_owned())]),
+        ..ResourceChange::default()
     }
 }
 
@@ -283,17 +236,57 @@ impl DirectoryResource {
         path::request_path(&self.common.name, ContentDetail::Nothing)
     }
 
+    fn create(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
+        let missing_parents = self.find_missing_parents(facts, effects);
+        let mut changes = self.make_parents(&missing_parents);
+
+        let access = self.initial_access.script_arguments(found, None);
+        changes.push(ResourceChange {
+            title: format!("make directory {}{}", self.name(), found.format_through(self.name())),
+            action: ActionCode::MakeDirectory { path: self.name().to_owned(), access }.into(),
+            made_parents: missing_parents.iter().map(|(folder, _)| ResourceId::new(KIND.name, folder)).collect(),
+            guards_access: found.is_access_path(self.name()),
+            ..begin_creation(self.name(), self.initial_access.new_attributes(found))
+        });
+
+        // An earlier operation may bring the folder with a content.
+        if effects.is_filled(self.name()) {
+            if let Some(below) = &self.below {
+                changes.extend(below.compare(self, facts, true)?);
+            }
+            if let Some(only) = &self.only {
+                let only = only.spare_formerly_empty(&NodeMemory::read(facts).managed);
+                changes.push(only.build_expected_removal(effects));
+            }
+        }
+        Ok(changes)
+    }
+
+    fn update(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects, force: bool) -> ChangeResult {
+        let mut changes = Vec::new();
+        if force || !self.access.differs(found).is_empty() {
+            let change = self.access.build_change(self.name(), self.name(), found);
+            changes.push(ResourceChange { brings: vec![Effect::Path(self.name().to_owned())], ..change });
+        }
+
+        if let Some(below) = &self.below {
+            changes.extend(below.compare(self, facts, force)?);
+        }
+        if let Some(only) = &self.only {
+            changes.extend(only.compare(self, facts, effects)?);
+        }
+        Ok(changes)
+    }
+
     /// The parent folders from the top down. suil never removes a top-level folder, so it needs to know only whether to set its access.
     fn request_parents(&self) -> impl Iterator<Item = (&str, FactRequest)> {
-        let is_needed = |folder: &&str| self.present && (self.shares_access || path::parent_folder(folder) != "/");
+        let is_needed = |folder: &&str| self.present && (self.shares_access || !is_top_level(folder));
         let folders = self.parent_folders().into_iter().rev().filter(is_needed);
         folders.map(|folder| (folder, path::request_path(folder, ContentDetail::Nothing)))
     }
 
     fn find_missing_parents(&self, facts: &Facts, effects: &PlannedEffects) -> Vec<(&str, PathState)> {
-        let states = self
-            .request_parents()
-            .filter_map(|(folder, request)| Some((folder, PathState::read(facts, &request).ok()?)));
+        let states = self.request_parents().filter_map(|(folder, request)| Some((folder, facts.read(&request).ok()?)));
         let is_missing = |(folder, found): &(&str, PathState)| {
             found.kind == PathType::Missing && !effects.has(&Effect::Path((*folder).to_owned()))
         };
@@ -310,91 +303,39 @@ impl DirectoryResource {
         let make = |(folder, found): &(&str, PathState)| {
             let (quoted, access) = (shell::quote(folder), parent_access.script_arguments(found, None));
             ResourceChange {
-                verb: OperationVerb::Create,
                 title: format!("make directory {folder}"),
-                diff: ResourceDiff { attributes: parent_access.new_attributes(found), text: None },
                 action: OperationAction::script(format!("make_directory {quoted} {access}\n")),
                 // A package or a new account may bring the folder first.
                 guard: Some(CommandGuard::only_if(&format!("[ ! -e {quoted} ]"), "the folder exists")),
-                brings: vec![Effect::Path((*folder).to_owned())],
                 made_parents: vec![ResourceId::new(KIND.name, folder)],
-                undo: Undo::saves([NodeState::Access((*folder).to_owned())]),
-                ..ResourceChange::default()
+                ..begin_creation(folder, parent_access.new_attributes(found))
             }
         };
         missing.iter().filter(|(folder, _)| is_shared(folder)).map(make).collect()
     }
 
     fn request_entries(&self) -> FactRequest {
-        FactRequest::new(ENTRIES_FACT, [self.name()])
-    }
-
-    /// The change of the access of everything below the folder.
-    fn compare_below(&self, facts: &Facts, force: bool) -> Result<Option<ResourceChange>, Problem> {
-        let Some(below) = &self.below else { return Ok(None) };
-        let (found, unknown) = below.compare(facts).map_err(|words| path::unknown_state_problem(self, &words))?;
-        if found.count == 0 && unknown.is_none() && !force {
-            return Ok(None);
-        }
-        let name = self.name();
-        let wanted = self.access.given();
-        let names = super::file::format_attribute_names(&wanted);
-        let join_values = |own_mode: Option<String>| {
-            let choose =
-                |value: &AttributeDiff| own_mode.clone().filter(|_| value.name == "mode").or(value.after.clone());
-            Vec::from_iter(wanted.iter().filter_map(choose)).join(" ")
-        };
-
-        let mut diff =
-            ResourceDiff { attributes: found.to_attributes(name, None, Some(&join_values(None))), text: None };
-        for listed in &mut diff.attributes {
-            listed.after = Some(join_values(below.choose_mode(facts, &listed.name)));
-        }
-
-        Ok(Some(ResourceChange {
-            title: match (unknown.is_some(), found.count) {
-                (true, _) => format!("set {names} of everything in {name}"),
-                (_, 1) => format!("set {names} of 1 path in {name}"),
-                (_, count) => format!("set {names} of {count} paths in {name}"),
-            },
-            diff,
-            action: OperationAction::script(below.build_script()),
-            // The node finds the paths, and saves their access.
-            undo: Undo {
-                limit: (found.count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned())),
-                ..Undo::needless()
-            },
-            judged_then: unknown.map(ChangeNote::Advice),
-            guards_access: file_access::contains_access_path(name),
-            ..ResourceChange::default()
-        }))
+        FactRequest::typed::<PathList>(ENTRIES_FACT, [self.name()])
     }
 
     /// The parent folders that are created if they are missing.
     fn parent_folders(&self) -> Vec<&str> {
-        std::iter::successors(Some(path::parent_folder(self.name())), |at| Some(path::parent_folder(at)))
-            .take_while(|at| *at != "/")
-            .collect()
+        path::list_folders_above(self.name()).filter(|folder| *folder != "/").collect()
     }
 
-    fn remove(
-        &self,
-        found: &PathState,
-        facts: &Facts,
-        effects: &PlannedEffects,
-    ) -> Result<Vec<ResourceChange>, Problem> {
+    fn remove(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let command = if self.purge { path::RemovalCommand::WholeFolder } else { path::RemovalCommand::EmptyFolder };
         match found.kind {
             PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
             PathType::Directory => mounts_below::reject_mounts(self, facts, effects)?,
             ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
         }
+
         let mut change = path::build_removal(self.name(), found, command);
         change.title = format!("remove directory {}{}", self.name(), found.format_through(self.name()));
         if self.purge {
             change.title.push_str(" and all that is in it");
-            let entries = facts.known_fields(&self.request_entries()).and_then(PathList::read);
-            let entries = entries.map_err(|words| path::unknown_state_problem(self, &words))?;
+            let entries: PathList = facts.require(self, &self.request_entries())?;
             change.undo = entries.build_removal_undo();
             let lost = FoundFile::Folder(vec![self.name().to_owned()]);
             change.replaces.extend((entries.count > 0).then(|| ReplacedFile::new(self.name(), lost)));

@@ -1,12 +1,63 @@
 //! Edits in a file that others edit as well. Its owner, its mode and the rest of its content do not change.
 
+use super::edit_attributes::EditOptions;
 use super::file::{build_staging_script, build_validation_script, decode_text};
-use super::file_access;
+use super::file_access::{self, DesiredAccess};
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::*;
 use std::borrow::Cow;
-use suil_base::core::CollectMap;
-use suil_base::core::shell;
+use suil_base::core::{CollectMap, shell};
+
+/// A kind with the rules that hold for all edits.
+pub(super) const fn declare_edit_kind(
+    name: &'static str,
+    purpose: &'static str,
+    attributes: &'static [Attribute],
+    build: fn(&ResourceAttributes<'_>) -> BuiltResource,
+) -> ResourceKind {
+    ResourceKind {
+        name,
+        purpose,
+        naming: ResourceNaming::EDITED_FILE,
+        attributes,
+        build,
+        join: None,
+        facts: &[],
+        footprint: Footprint::of_part,
+        tools: &[],
+        failure: FailedChange::Unchanged,
+        undo: UndoRule::BY_CHANGE,
+        // Others write the rest of the file.
+        removal: None,
+        mount_order: MountOrder::ByPath,
+    }
+}
+
+/// Implements the methods of [`Resource`] that are the same for all edits, from the field `edit`.
+macro_rules! edit_methods {
+    () => {
+        fn requests(&self) -> Vec<FactRequest> {
+            self.edit.requests()
+        }
+
+        fn compare(&self, facts: &Facts, plan: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+            self.edit.compare(self, facts, plan, force)
+        }
+
+        fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+            Some((&self.edit, self))
+        }
+
+        fn claim(&self) -> Option<(&str, PathClaim)> {
+            Some((&self.edit.path, PathClaim::Part))
+        }
+
+        fn simulate(&self, facts: &mut Facts) {
+            self.edit.simulate(self, facts);
+        }
+    };
+}
+pub(super) use edit_methods;
 
 /// The common part of `line`, `block`, `setting` and `replace`.
 #[derive(Clone, Debug)]
@@ -56,30 +107,20 @@ pub trait ContentRewrite {
 }
 
 impl FileEdit {
-    /// Reads `validate` and `create`.
-    ///
-    /// # Errors
-    /// One of them, or the path, is invalid.
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<FileEdit, Problem> {
-        let validate = from.text("validate")?;
-        if validate.as_ref().is_some_and(|command| !command.contains("%s")) {
-            return Err(from
-                .attribute_problem("validate", "does not contain `%s`")
-                .expected("expected a command with `%s` for the path of the staged file"));
-        }
+    pub(super) fn new(from: &ResourceAttributes<'_>, options: &EditOptions) -> Result<FileEdit, Problem> {
         Ok(FileEdit {
             path: from.absolute_path("path", from.name)?,
-            validate,
-            create: from.boolean("create")?.unwrap_or(false),
+            validate: options.validation.command.clone(),
+            create: options.create,
             new_file_mode: from.secrets.choose_file_mode(false),
         })
     }
 
     pub fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request(), path::request_path(path::parent_folder(&self.path), ContentDetail::Nothing)]
+        vec![self.request(), path::request_parent(&self.path)]
     }
 
-    fn request(&self) -> FactRequest {
+    pub(super) fn request(&self) -> FactRequest {
         path::request_path(&self.path, ContentDetail::Content)
     }
 
@@ -90,88 +131,87 @@ impl FileEdit {
         effects: &PlannedEffects,
         force: bool,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let found =
-            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(resource, &words))?;
+        let found: PathState = facts.require(resource, &self.request())?;
         path::reject_stray_link(resource, &found)?;
-        let before = match found.follow_links().0 {
-            _ if effects.has(&Effect::Unread(self.path.clone())) => return Ok(vec![self.deferred(resource, effects)]),
-            PathType::Missing if effects.is_filled(&self.path) => return Ok(vec![self.deferred(resource, effects)]),
-            PathType::Missing if !(self.create && resource.present()) && effects.may_bring_skeleton(&self.path) => {
-                return Ok(vec![self.deferred(resource, effects)]);
-            }
-            PathType::File => match (&found.content, &found.sha256) {
-                (Some(content), Some(_)) => content.as_slice(),
-                // An earlier operation writes a content that is too large to be read here.
-                _ if effects.has(&Effect::Path(self.path.clone())) => {
-                    return Ok(vec![self.deferred(resource, effects)]);
-                }
-                _ => {
-                    let what = format!("{} `{}`: the file is too large to edit", resource.kind(), resource.name());
-                    return Err(path::add_place(resource, Problem::new(what))
-                        .expected(format!("expected at most 10 MiB, found {} bytes", found.size))
-                        .help("declare the whole `file`, or change it with a `command`"));
-                }
-            },
-            PathType::Missing if !resource.present() => return Ok(Vec::new()),
-            PathType::Missing if self.create => &[],
-            PathType::Missing if effects.any_package() => return Ok(vec![self.deferred(resource, effects)]),
-            PathType::Missing => {
-                let what = format!("{} `{}`: `{}` does not exist", resource.kind(), resource.name(), self.path);
-                return Err(path::add_place(resource, Problem::new(what)).help(match resource.kind() {
-                    "replace" => "declare the file before it",
-                    _ => "declare the file before it, or set `create = True`",
-                }));
-            }
-            other => return Err(path::wrong_type_problem(resource, &found.kind, other)),
-        };
-        let after = resource.rewrite(before).map_err(|what| {
-            path::add_place(resource, Problem::new(format!("{} `{}`: {what}", resource.kind(), resource.name())))
-        })?;
-        let fresh = *found.follow_links().0 == PathType::Missing;
-        if after == before && !fresh && !force {
+        if self.is_content_unknown(resource, &found, effects) {
+            return Ok(vec![self.deferred(resource, effects)]);
+        }
+        if found.is_missing() && !resource.present() {
             return Ok(Vec::new());
         }
-        let real = path::resolve_links(resource, &self.path, &found)?;
-        let judged = if fresh { path::check_parent(resource, &self.path, facts, effects)? } else { None };
 
-        let mut change = self.change(resource, &found, real, before, after);
-        if fresh && self.new_file_mode != 0o644 && !resource.declaration().secrets.has_declared_access {
+        let before = self.require_content(resource, &found)?;
+        let after = resource.rewrite(before).map_err(|what| resource.problem(&what))?;
+        let is_new = found.is_missing();
+        if after == before && !is_new && !force {
+            return Ok(Vec::new());
+        }
+
+        let real = path::resolve_links(resource, &self.path, &found)?;
+        let parent_note = if is_new { path::check_parent(resource, &self.path, facts, effects)? } else { None };
+        let mut change = self.change(resource, &found, real, after);
+        change.judged_then = parent_note.or(self.validate.as_deref().map(ChangeNote::validated_by));
+
+        if is_new && self.new_file_mode != 0o644 && !resource.declaration().secrets.has_declared_access {
             file_access::give_to_folder_owner(&mut change, real, &found, facts);
         }
-        Ok(vec![ResourceChange {
-            judged_then: judged.or(self.validate.as_deref().map(ChangeNote::validated_by)),
-            preparation: if effects.may_have_side_effects {
-                prepare_second_edit(resource, real)
-            } else {
-                String::new()
-            },
-            ..change
-        }])
+        if effects.may_have_side_effects {
+            change.preparation = prepare_second_edit(resource, real);
+        }
+        Ok(vec![change])
     }
 
-    fn change(
-        &self,
-        resource: &impl ContentRewrite,
-        found: &PathState,
-        real: &str,
-        before: &[u8],
-        after: Vec<u8>,
-    ) -> ResourceChange {
-        let fresh = *found.follow_links().0 == PathType::Missing;
+    /// True if an earlier operation may give the file a content that the plan does not know.
+    fn is_content_unknown(&self, resource: &impl ContentRewrite, found: &PathState, effects: &PlannedEffects) -> bool {
+        match found.follow_links().0 {
+            _ if effects.has(&Effect::Unread(self.path.clone())) => true,
+            PathType::Missing if effects.is_filled(&self.path) => true,
+            PathType::Missing if self.create && resource.present() => false,
+            PathType::Missing => effects.may_bring_skeleton(&self.path) || resource.present() && effects.any_package(),
+            // An earlier operation writes a content that is too large to be read here.
+            PathType::File => find_content(found).is_none() && effects.has(&Effect::Path(self.path.clone())),
+            _ => false,
+        }
+    }
+
+    /// The content to edit, which is empty for a file that the edit creates.
+    fn require_content<'a>(&self, resource: &dyn Resource, found: &'a PathState) -> Result<&'a [u8], Problem> {
+        match found.follow_links().0 {
+            PathType::File => find_content(found).ok_or_else(|| {
+                resource
+                    .problem("the file is too large to edit")
+                    .expected(format!("expected at most 10 MiB, found {} bytes", found.size))
+                    .help("declare the whole `file`, or change it with a `command`")
+            }),
+            PathType::Missing if self.create => Ok(&[]),
+            PathType::Missing => {
+                Err(resource.problem(&format!("`{}` does not exist", self.path)).help(match resource.kind() {
+                    "replace" => "declare the file before it",
+                    _ => "declare the file before it, or set `create = True`",
+                }))
+            }
+            other => Err(path::wrong_type_problem(resource, &found.kind, other)),
+        }
+    }
+
+    fn change(&self, resource: &impl ContentRewrite, found: &PathState, real: &str, after: Vec<u8>) -> ResourceChange {
+        let is_new = found.is_missing();
         let target = shell::quote(real);
-        let seen = if fresh { "missing" } else { found.sha256.as_deref().unwrap_or("missing") };
+        let seen = if is_new { "missing" } else { found.sha256.as_deref().unwrap_or("missing") };
         let mut script = build_staging_script();
         script.push_str(&format!("unchanged {target} {seen}\n"));
         if let Some(command) = &self.validate {
             script.push_str(&build_validation_script(real, command));
         }
+
         let mut attributes = Vec::new();
-        if fresh && self.new_file_mode != 0o644 {
+        if is_new && self.new_file_mode != 0o644 {
             script.push_str(&file_access::format_new_mode(self.new_file_mode));
-            let after = Some(path::format_mode(self.new_file_mode));
-            attributes.push(AttributeDiff { name: "mode".to_owned(), before: None, after });
+            attributes.push(AttributeDiff::new("mode", None, Some(&path::format_mode(self.new_file_mode))));
         }
         script.push_str(&format!("put_file \"$1\" {target} - - -\n"));
+
+        let before = found.content.as_deref().unwrap_or_default();
         let text = decode_text(before).zip(decode_text(&after)).map(|(before, after)| TextDiff {
             before,
             after,
@@ -179,7 +219,7 @@ impl FileEdit {
             ..TextDiff::default()
         });
         ResourceChange {
-            verb: if fresh { OperationVerb::Create } else { OperationVerb::Change },
+            verb: if is_new { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("{}{}", resource.title(), found.format_through(&self.path)),
             diff: ResourceDiff { attributes, text },
             remarks: found.describe_hard_links(),
@@ -210,18 +250,21 @@ impl FileEdit {
             let mode = file_access::format_new_mode(self.new_file_mode);
             script.insert_str(0, &format!("{mode}[ -e {path} ] || rewrite {path} :\n"));
         }
+
         let differs = format!("edit_differs {path} {}", resource.deferred().replacen("{path}", &path, 1));
-        let is_needed = match resource.present() {
-            true => format!("[ ! -f {path} ] || {differs}"),
-            false => format!("[ -f {path} ] && {differs}"),
+        let is_needed = if resource.present() {
+            format!("[ ! -f {path} ] || {differs}")
+        } else {
+            format!("[ -f {path} ] && {differs}")
         };
+
         let added = resource.rewrite(&[]).ok().filter(|added| !added.is_empty()).and_then(|added| decode_text(&added));
         let covers = resource.describe_open_line().collect_map();
         let text = added.map(|after| TextDiff { after, covers, shared: true, is_excerpt: true, ..TextDiff::default() });
         ResourceChange {
             verb: OperationVerb::Change,
             title: resource.title(),
-            diff: ResourceDiff { attributes: Vec::new(), text }.attribute("content", None, Some(resource.title())),
+            diff: ResourceDiff { text, ..ResourceDiff::of("content", None, Some(&resource.title())) },
             remarks: resource.describe_search(),
             action: OperationAction::script(script),
             judged_then: Some(ChangeNote::Precondition(format!("{} must come with an earlier operation", self.path))),
@@ -234,27 +277,21 @@ impl FileEdit {
     }
 
     pub fn simulate(&self, resource: &impl ContentRewrite, facts: &mut Facts) {
-        path::simulate_path(facts, &self.path, &self.request(), |fields| {
-            let missing = path::is_missing(fields);
-            if missing && !resource.present() {
+        path::simulate_state(facts, &self.request(), |state| {
+            if state.is_missing() && !resource.present() {
                 return;
             }
-            let before = fields.bytes("content").unwrap_or_default().to_vec();
-            let Ok(after) = resource.rewrite(&before) else { return };
-            let prefix = path::simulate_type(fields, "file");
-            if missing {
-                let access = file_access::DesiredAccess {
-                    owner: None,
-                    group: None,
-                    mode: None,
-                    default_mode: self.new_file_mode,
-                    whole: true,
-                };
-                access.simulate(fields, prefix, true);
-            }
-            path::simulate_content(fields, prefix, &FileContent::Bytes(after.into()));
+
+            let Ok(after) = resource.rewrite(state.content.as_deref().unwrap_or_default()) else { return };
+            DesiredAccess::of_new_path(self.new_file_mode).simulate(state, PathType::File);
+            state.simulate_content(&FileContent::Bytes(after.into()));
         });
     }
+}
+
+/// `None` if the file is too large to be read.
+fn find_content(found: &PathState) -> Option<&[u8]> {
+    found.content.as_deref().filter(|_| found.sha256.is_some())
 }
 
 /// Lets the node repeat the edit if an earlier operation has changed or brought the file, as `hostname` does with /etc/hosts.

@@ -1,9 +1,7 @@
-//! The content of a folder, for `directory`: the access of everything below it (`recursive`), and the paths that may be in it
-//! (`only`).
+//! Lists of the paths in a folder, and `only` of `directory`: the paths that may be in it.
 
-use super::path::{add_place, is_below, unknown_state_problem};
+use super::path::is_below;
 use super::{directory, file, file_access, path};
-use crate::resource::attributes::ResourceAttributes;
 use crate::resource::node_memory::{ManagedList, NodeMemory};
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
@@ -11,7 +9,6 @@ use std::borrow::Cow;
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
-const ACCESS_FACT: &str = "access_below";
 const STRAYS_FACT: &str = "strays";
 
 /// The kind of an entry in `only` which says that the others come from the source of a `tree`.
@@ -23,63 +20,7 @@ const SHOWN: usize = 100;
 /// `journal_most_kib` of the node.
 const JOURNAL_KIB: u64 = 10 * 1024;
 
-/// The wanted access of everything below a folder.
-#[derive(Debug)]
-pub struct AccessBelow {
-    /// The folder, then owner, group and mode; `-` accepts any.
-    arguments: [String; 4],
-}
-
-impl AccessBelow {
-    pub fn new(folder: &str, owner: Option<&str>, group: Option<&str>, mode: Option<u32>) -> AccessBelow {
-        let word = |text: Option<&str>| text.unwrap_or("-").to_owned();
-        let mode = mode.map(path::format_mode);
-        AccessBelow { arguments: [folder.to_owned(), word(owner), word(group), word(mode.as_deref())] }
-    }
-
-    pub fn request(&self) -> FactRequest {
-        FactRequest::new(ACCESS_FACT, self.arguments.iter().map(String::as_str))
-    }
-
-    /// The script that sets the access.
-    pub fn build_script(&self) -> String {
-        format!("set_access_below {}\n", shell::join(self.arguments.iter().map(String::as_str)))
-    }
-
-    /// The paths that differ. If their number is not known yet, the second value says why.
-    ///
-    /// # Errors
-    /// The node's message.
-    pub fn compare(&self, facts: &Facts) -> Result<(PathList, Option<String>), String> {
-        let fields = facts.known_fields(&self.request())?;
-        match fields.text("missing") {
-            Some(account) => Ok((PathList::default(), Some(format!("`{account}` does not exist yet")))),
-            None => Ok((PathList::read(fields)?, None)),
-        }
-    }
-
-    /// The mode that a listed path gets. A file gets no special bits, and execute bits only if it has one already.
-    pub fn choose_mode(&self, facts: &Facts, path: &str) -> Option<String> {
-        const FOLDER: u32 = 0o40000;
-        let [folder, _, _, wanted] = &self.arguments;
-        let ending = format!(" .{}", path.strip_prefix(folder)?);
-
-        let listed = facts.known_fields(&self.request()).ok()?.text("modes")?;
-        let kept_bits =
-            match listed.lines().find_map(|line| u32::from_str_radix(line.strip_suffix(&ending)?, 16).ok())? {
-                found if found & FOLDER != 0 => 0o7777,
-                found if found & 0o111 != 0 => 0o777,
-                _ => 0o666,
-            };
-        Some(path::format_mode(path::parse_mode(wanted)? & kept_bits))
-    }
-
-    pub fn simulate(&self, facts: &mut Facts) {
-        facts.insert(self.request(), FactAnswer::Known(FactFields::from_pairs([("count", "0"), ("list", "")])));
-    }
-}
-
-/// A list of paths on a node, relative to a folder.
+/// A list of paths on a node, relative to a folder. It is the answer of `fact_list`.
 #[derive(Debug, Default)]
 pub struct PathList {
     pub count: usize,
@@ -89,20 +30,31 @@ pub struct PathList {
     pub fits_journal: bool,
 }
 
-impl PathList {
-    /// Reads an answer of `fact_list`.
-    ///
-    /// # Errors
-    /// It has no count.
-    pub fn read(fields: &FactFields) -> Result<PathList, String> {
-        let count = fields.text("count").and_then(|count| count.parse().ok()).ok_or("the answer has no count")?;
-        let list = fields.text("list").unwrap_or_default();
-        let mut paths: Vec<String> =
-            list.lines().map(|line| line.strip_prefix("./").unwrap_or(line).to_owned()).collect();
+impl Fields for PathList {
+    fn read(reader: &mut FieldReader<'_>) -> PathList {
+        let count = reader.read::<u64>("count") as usize;
+        let lines: Vec<String> = reader.read("list");
+        let mut paths = Vec::from_iter(lines.iter().map(|line| line.strip_prefix("./").unwrap_or(line).to_owned()));
         paths.sort();
 
-        let size = fields.text("removed_kib").and_then(|kib| kib.parse::<u64>().ok());
-        Ok(PathList { count, paths, fits_journal: count == 0 || size.is_some_and(|kib| kib < JOURNAL_KIB) })
+        let size = reader.read::<Option<String>>("removed_kib").and_then(|kib| kib.parse::<u64>().ok());
+        PathList { count, paths, fits_journal: count == 0 || size.is_some_and(|kib| kib < JOURNAL_KIB) }
+    }
+
+    fn write(&self, fields: &mut FactFields) {
+        fields.write("count", &(self.count as u64));
+        fields.write("list", &self.paths);
+        fields.write("removed_kib", &self.fits_journal.then_some(0u64));
+    }
+}
+
+impl PathList {
+    pub fn read(fields: &FactFields) -> Result<PathList, String> {
+        fields
+            .0
+            .contains_key("count")
+            .then(|| PathList::from_fields(fields))
+            .ok_or("the answer has no count".to_owned())
     }
 
     pub fn build_removal_undo(&self) -> Undo {
@@ -111,12 +63,11 @@ impl PathList {
 
     /// The first paths, and the number of the others.
     pub fn to_attributes(&self, folder: &str, before: Option<&str>, after: Option<&str>) -> Vec<AttributeDiff> {
-        let attribute =
-            |name: String| AttributeDiff { name, before: before.map(str::to_owned), after: after.map(str::to_owned) };
-        let mut shown: Vec<AttributeDiff> =
-            self.paths.iter().take(SHOWN).map(|path| attribute(format!("{folder}/{path}"))).collect();
+        let paths = self.paths.iter().take(SHOWN);
+        let mut shown =
+            Vec::from_iter(paths.map(|path| AttributeDiff::new(&format!("{folder}/{path}"), before, after)));
         if self.count > shown.len() {
-            shown.push(attribute(format!("and {} more", self.count - shown.len())));
+            shown.push(AttributeDiff::new(&format!("and {} more", self.count - shown.len()), before, after));
         }
         shown
     }
@@ -137,20 +88,18 @@ pub fn is_placeholder_file(path: &str) -> bool {
 }
 
 impl ExclusiveFolder {
-    /// Reads `only`.
+    /// `only` is the attribute of that name.
     ///
     /// # Errors
     /// It contains a resource without a path in the folder.
-    pub fn read(from: &ResourceAttributes<'_>, folder: &str) -> Result<Option<ExclusiveFolder>, Problem> {
-        if from.value("only").is_none() {
-            return Ok(None);
-        }
+    pub fn new(from: &ResourceAttributes<'_>, folder: &str, only: Vec<ResourceId>) -> Result<ExclusiveFolder, Problem> {
         if folder.matches('/').count() < 2 {
             return Err(from
                 .attribute_problem("only", "would remove the content of a top-level folder of the node")
                 .expected("expected a deeper path"));
         }
-        let (marks, ids): (Vec<_>, Vec<_>) = from.ids("only")?.into_iter().partition(|id| id.kind() == OF_TREE);
+
+        let (marks, ids): (Vec<_>, Vec<_>) = only.into_iter().partition(|id| id.kind() == OF_TREE);
         let mut kept = Vec::new();
         for id in ids {
             let paths = id.footprint().paths.into_iter();
@@ -165,7 +114,7 @@ impl ExclusiveFolder {
         }
         kept.sort();
         kept.dedup();
-        Ok(Some(ExclusiveFolder { folder: folder.to_owned(), kept, is_of_tree: !marks.is_empty() }))
+        Ok(ExclusiveFolder { folder: folder.to_owned(), kept, is_of_tree: !marks.is_empty() })
     }
 
     /// The same folder, which also keeps the folders that were empty in an earlier source. git does not store an empty folder, so
@@ -192,7 +141,7 @@ impl ExclusiveFolder {
     }
 
     pub fn request(&self) -> FactRequest {
-        FactRequest::new(STRAYS_FACT, [self.folder.as_str(), &self.kept.join("\n")])
+        FactRequest::typed::<PathList>(STRAYS_FACT, [self.folder.as_str(), &self.kept.join("\n")])
     }
 
     /// True if the folder loses `path`.
@@ -216,8 +165,7 @@ impl ExclusiveFolder {
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Option<ResourceChange>, Problem> {
-        let known = facts.known_fields(&self.request()).map_err(|words| unknown_state_problem(resource, &words))?;
-        let found = PathList::read(known).map_err(|words| unknown_state_problem(resource, &words))?;
+        let found: PathList = facts.require(resource, &self.request())?;
         self.spare_formerly_empty(&NodeMemory::read(facts).managed).remove_strays(resource, found, facts, effects)
     }
 
@@ -234,12 +182,17 @@ impl ExclusiveFolder {
         let mounts = mounts_below::MountsBelow::read(resource, &self.folder, &request, facts, effects)?;
         mounts.reject(|point| point != self.folder && loses_files(point))?;
         mounts.reject_removal(|path| self.removes(path) && loses_files(path))?;
+
         if found.count > found.paths.len() {
-            let what = format!("{} `{}`: `only` would remove {} paths", resource.kind(), resource.name(), found.count);
-            return Err(add_place(resource, Problem::new(what)).help(if self.is_of_tree {
-"to keep a subfolder, give the source a folder of that name with only a `.gitkeep`. Otherwise remove the paths on the node"
-} else { "remove them on the node, or check the folder" }));
+            let help = if self.is_of_tree {
+                "to keep a subfolder, give the source a folder of that name with only a `.gitkeep`. \
+                 Otherwise remove the paths on the node"
+            } else {
+                "remove them on the node, or check the folder"
+            };
+            return Err(resource.problem(&format!("`only` would remove {} paths", found.count)).help(help));
         }
+
         let is_needed = |path: &&String| self.removes(&format!("{}/{path}", self.folder));
         let strays: Vec<String> = found.paths.iter().filter(is_needed).cloned().collect();
         let strays = PathList { count: strays.len(), paths: strays, fits_journal: found.fits_journal };
@@ -248,6 +201,7 @@ impl ExclusiveFolder {
                 .may_bring_file(&format!("{}/", self.folder))
                 .then(|| self.build_expected_removal(effects)));
         }
+
         // A folder goes with its content.
         let all: BTreeSet<&str> = strays.paths.iter().map(String::as_str).collect();
         let is_inner = |path: &&String| {
@@ -275,20 +229,16 @@ impl ExclusiveFolder {
     /// The change that removes what an earlier operation adds to the folder.
     pub fn build_expected_removal(&self, effects: &PlannedEffects) -> ResourceChange {
         let (bringer, judged) = path::name_bringer(&format!("{}/", self.folder), effects);
-        let words = shell::join([self.folder.as_str(), &self.kept.join("\n")]);
+        let arguments = shell::join([self.folder.as_str(), &self.kept.join("\n")]);
         ResourceChange {
             verb: OperationVerb::Remove,
             title: format!("remove what {bringer} adds to {}", self.folder),
-            action: OperationAction::script(format!("remove_strays {words}\n")),
+            action: OperationAction::script(format!("remove_strays {arguments}\n")),
             undo: Undo::of_removals(),
-            guard: Some(CommandGuard::only_if(&format!("has_strays {words}"), "nothing was added")),
+            guard: Some(CommandGuard::only_if(&format!("has_strays {arguments}"), "nothing was added")),
             judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
             guards_access: file_access::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }
-    }
-
-    pub fn simulate(&self, facts: &mut Facts) {
-        facts.insert(self.request(), FactAnswer::Known(FactFields::from_pairs([("count", "0"), ("list", "")])));
     }
 }

@@ -16,22 +16,23 @@ pub struct KeptLines {
 impl KeptLines {
     /// # Errors
     /// The pattern is invalid, or the content has no place for the lines.
-    pub fn read(from: &ResourceAttributes<'_>, content: Option<&FileContent>) -> Result<Option<KeptLines>, Problem> {
-        let Some(pattern) = from.text("keep_lines")? else { return Ok(None) };
-        let invalid = |error: regex::Error| {
+    pub fn new(
+        from: &ResourceAttributes<'_>,
+        pattern: &str,
+        content: Option<&FileContent>,
+    ) -> Result<KeptLines, Problem> {
+        let pattern = Regex::new(pattern).map_err(|error| {
             from.attribute_problem("keep_lines", "is not a regular expression").note(error.to_string())
-        };
-        let pattern = Regex::new(&pattern).map_err(invalid)?;
-        match content {
-            Some(FileContent::Bytes(bytes)) => std::str::from_utf8(bytes).ok(),
-            _ => None,
+        })?;
+
+        if let Some(FileContent::Bytes(bytes)) = content
+            && let Ok(text) = str::from_utf8(bytes)
+            && text.lines().skip(1).any(|line| line == MARKER)
+        {
+            return Ok(KeptLines { pattern, content: text.to_owned() });
         }
-        .filter(|text| text.lines().skip(1).any(|line| line == MARKER))
-        .map(|text| Some(KeptLines { pattern, content: text.to_owned() }))
-        .ok_or_else(|| {
-            let problem = from.problem("its content has no place for `keep_lines`").about_attribute("keep_lines");
-            problem.expected(format!("expected the line `{MARKER}` in it, after the first line"))
-        })
+        let problem = from.problem("its content has no place for `keep_lines`").about_attribute("keep_lines");
+        Err(problem.expected(format!("expected the line `{MARKER}` in it, after the first line")))
     }
 
     /// The content with the lines of the file that the node has. suil recognises its own file by the first line, and keeps
@@ -43,6 +44,7 @@ impl KeptLines {
         let lines = lines.take_while(|line| !(is_own && line.is_empty()));
         let kept = lines.filter(|line| !line.is_empty() && *line != MARKER && self.pattern.is_match(line));
         let kept: String = kept.flat_map(|line| [line, "\n"]).collect();
+
         let section = if kept.is_empty() { kept } else { format!("{MARKER}\n{kept}\n") };
         let lines = self.content.split_inclusive('\n');
         let content: String = lines.map(|line| if line.trim_end() == MARKER { &section } else { line }).collect();

@@ -3,15 +3,15 @@
 use super::file_access;
 use super::path::{self, ContentDetail, PathState, PathType};
 use crate::common_methods;
-use crate::resource::AttributeType::Text;
 use crate::resource::fetch::release;
 use crate::resource::*;
+use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "link",
     purpose: "Manages a symlink.",
     naming: ResourceNaming { placeholder: "PATH", meaning: "the absolute path of the symlink itself" },
-    attributes: ATTRIBUTES,
+    attributes: LinkAttributes::TABLE,
     build,
     join: None,
     facts: &[],
@@ -23,11 +23,16 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("target", "the path that the link points to").required_when("without `release`"),
-    Text.named("release", "the name of a `release`; the link points to the build of its current version"),
-    Attribute::ensure("`absent` removes the link"),
-];
+#[derive(Attributes)]
+struct LinkAttributes {
+    /// The path that the link points to.
+    #[attribute(required_when = "without `release`")]
+    target: Option<String>,
+    /// The name of a `release`; the link points to the build of its current version.
+    release: Option<String>,
+    /// `absent` removes the link.
+    ensure: Ensure,
+}
 
 #[derive(Debug)]
 struct LinkResource {
@@ -43,15 +48,15 @@ enum LinkTarget {
     Release(String),
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let path = from.absolute_path("path", from.name)?;
-    let target = match (from.present()?, from.text("release")?) {
-        (false, _) => None,
-        (true, None) => Some(LinkTarget::Path(from.required("target")?)),
-        (true, Some(_)) if from.value("target").is_some() => {
-            return Err(from.problem("it has `target` and `release`").expected("expected one of the two"));
-        }
-        (true, Some(folder)) => Some(LinkTarget::Release(from.absolute_path("`release`", &folder)?)),
+    let attributes = LinkAttributes::read(from)?;
+    let target = match (attributes.target, attributes.release) {
+        _ if attributes.ensure.is_absent() => None,
+        (Some(target), None) => Some(LinkTarget::Path(target)),
+        (None, Some(folder)) => Some(LinkTarget::Release(from.absolute_path("`release`", &folder)?)),
+        (None, None) => return Err(from.missing_problem("target")),
+        _ => return Err(from.problem("it has `target` and `release`").expected("expected one of the two")),
     };
     if matches!(&target, Some(LinkTarget::Path(target)) if target.is_empty()) || path == "/" {
         return Err(from
@@ -71,45 +76,38 @@ impl Resource for LinkResource {
     common_methods!("link");
 
     fn requests(&self) -> Vec<FactRequest> {
-        let parent = path::request_path(path::parent_folder(self.name()), ContentDetail::Nothing);
         // The target decides whether files may be created through the link.
         let target =
             self.absolute_target(&Facts::default()).map(|real| path::request_path(&real, ContentDetail::Nothing));
-        [self.request(), parent].into_iter().chain(target).collect()
+        [self.request(), path::request_parent(self.name())].into_iter().chain(target).collect()
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("path", self.name());
-        wanted.set("ensure", if self.target.is_some() { "present" } else { "absent" });
+        let path = ("path", self.name());
         match &self.target {
-            Some(LinkTarget::Path(target)) => wanted.set("target", target),
-            Some(LinkTarget::Release(folder)) => wanted.set("release", folder),
-            None => {}
+            Some(LinkTarget::Path(target)) => PlainValue::from_texts([path, ("ensure", "present"), ("target", target)]),
+            Some(LinkTarget::Release(folder)) => {
+                PlainValue::from_texts([path, ("ensure", "present"), ("release", folder)])
+            }
+            None => PlainValue::from_texts([path, ("ensure", "absent")]),
         }
-        wanted
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found =
-            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let found: PathState = facts.require(self, &self.request())?;
+        if self.target.is_none() {
+            return self.remove(&found, effects);
+        }
+
         // A file makes room only if the node can keep its original.
-        let replaces_file = found.kind == PathType::File && self.target.is_some() && found.size <= originals::LARGEST;
-        let replaces_folder = found.kind == PathType::Directory && self.target.is_some();
+        let replaces_file = found.kind == PathType::File && found.size <= originals::LARGEST;
+        let replaces_folder = found.kind == PathType::Directory;
         if !matches!(found.kind, PathType::Missing | PathType::Link) && !replaces_file && !replaces_folder {
             return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
         }
+
         let Some(target) = &self.find_target(facts) else {
-            if self.target.is_some() {
-                return Err(path::unknown_state_problem(self, "its `release` is not declared, or cannot be read"));
-            }
-            return Ok(match found.kind {
-                PathType::Link => vec![ResourceChange {
-                    removed_parts: self.list_original_entry(),
-                    ..path::build_removal(self.name(), &found, path::RemovalCommand::File)
-                }],
-                _ => path::build_expected_removal(self.name(), effects, path::RemovalCommand::File),
-            });
+            return Err(path::unknown_state_problem(self, "its `release` is not declared, or cannot be read"));
         };
         if found.target.as_ref() == Some(target) && !force {
             return Ok(Vec::new());
@@ -117,7 +115,7 @@ impl Resource for LinkResource {
         // The facts about the paths below it are those of the old target, or of none.
         let moves = (found.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
 
-        let quoted = suil_base::core::shell::quote(self.name());
+        let quoted = shell::quote(self.name());
         let may_get_file = effects.may_bring_skeleton(self.name()) || effects.may_bring_file(self.name());
         let expects_file = found.kind == PathType::Missing && may_get_file;
         let preparation = match found.kind {
@@ -140,7 +138,7 @@ impl Resource for LinkResource {
             replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
             verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
-            diff: ResourceDiff::default().attribute("target", before, Some(target.clone())),
+            diff: ResourceDiff::of("target", before.as_deref(), Some(target)),
             action: OperationAction::call("put_link", [target.as_str(), self.name()]),
             judged_then: path::check_parent(self, self.name(), facts, effects)?,
             brings: [Effect::Path(self.name().to_owned())].into_iter().chain(moves).collect(),
@@ -154,33 +152,36 @@ impl Resource for LinkResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let Some(target) = &self.find_target(facts) else {
-            path::simulate_path(facts, self.name(), &self.request(), |fields| {
-                *fields = path::build_missing_fields(fields)
-            });
-            return;
+        let Some(target) = self.find_target(facts) else {
+            return path::simulate_state(facts, &self.request(), PathState::simulate_removal);
         };
+
         let real = self.absolute_target(facts).unwrap_or_default();
-        let there = facts.find(path::PATH_FACT, &real);
-        let there = match there {
-            Some((_, FactAnswer::Known(fields))) => fields.clone(),
-            _ => FactFields::from_pairs([("type", "missing")]),
-        };
-        path::simulate_path(facts, self.name(), &self.request(), |fields| {
-            *fields = path::build_missing_fields(fields);
-            fields.set("type", "link");
-            fields.set("target", target.as_str());
-            fields.set("real", real.as_str());
-            for name in ["type", "mode", "uid", "gid", "owner", "group", "size"] {
-                if let Some(value) = there.bytes(name) {
-                    fields.set(&format!("to_{name}"), value);
-                }
-            }
+        let target_state = facts.find(path::PATH_FACT, &real).and_then(|(request, _)| facts.read(request).ok());
+        let PathState { kind, access, size, .. } = target_state.unwrap_or_default();
+        path::simulate_state(facts, &self.request(), |state| {
+            state.simulate_removal();
+            state.kind = PathType::Link;
+            state.target = Some(target.clone());
+            state.real = Some(real.clone());
+            state.to = Some((kind.clone(), access.clone()));
+            state.size = size;
         });
     }
 }
 
 impl LinkResource {
+    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        match found.kind {
+            PathType::Missing => Ok(path::build_expected_removal(self.name(), effects, path::RemovalCommand::File)),
+            PathType::Link => {
+                let removal = path::build_removal(self.name(), found, path::RemovalCommand::File);
+                Ok(vec![ResourceChange { removed_parts: self.list_original_entry(), ..removal }])
+            }
+            _ => Err(path::wrong_type_problem(self, &found.kind, &found.kind)),
+        }
+    }
+
     fn list_original_entry(&self) -> Vec<ResourceId> {
         Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry())
     }

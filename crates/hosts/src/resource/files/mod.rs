@@ -1,11 +1,16 @@
 //! Files, folders, symlinks, and parts of files.
 
+mod access_below;
+mod access_paths;
 pub(super) mod acl;
 pub(super) mod block;
 mod copied_file;
 pub(crate) mod directory;
+mod edit_attributes;
 pub(crate) mod file;
 pub mod file_access;
+mod file_attributes;
+mod file_changes;
 pub mod file_edit;
 pub mod folder_content;
 mod kept_lines;
@@ -22,3 +27,6 @@ pub mod setting_separator;
 pub mod shared_content;
 pub mod tree_places;
 pub mod written_file;
+
+/// The changes that a part of a comparison finds.
+type ChangeResult = Result<Vec<super::ResourceChange>, suil_base::core::Problem>;

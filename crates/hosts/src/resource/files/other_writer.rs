@@ -1,25 +1,29 @@
 //! Another user who can change a folder in which suil runs git or pip. The node checks that again before it runs them.
 
-use super::path::{add_place, is_below};
-use crate::resource::{ChangeNote, FactFields, PlannedEffects, Resource};
+use super::path::is_below;
+use crate::resource::{ChangeNote, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
-/// Reads the field `writer`. Returns a note if an earlier operation may take that access away.
+/// `writer` is the node's sentence about that user, or empty. Returns a note if an earlier operation may take that access away.
 ///
 /// # Errors
 /// That user could run programs as `owner`.
-pub fn reject_other_writer(
+pub fn check_other_writer(
     resource: &dyn Resource,
     owner: &str,
-    fields: &FactFields,
+    writer: &str,
     effects: &PlannedEffects,
 ) -> Result<Option<ChangeNote>, Problem> {
-    let Some(writer) = fields.text("writer").filter(|writer| !writer.is_empty()) else { return Ok(None) };
+    if writer.is_empty() {
+        return Ok(None);
+    }
+
     let mut earlier = effects.settled.iter().filter(|one| ["directory", "archive", "checkout"].contains(&one.kind()));
     if earlier.any(|folder| is_below(resource.name(), folder.name())) {
         return Ok(Some(ChangeNote::Advice(format!("it fails if {writer} then"))));
     }
-    Err(add_place(resource, Problem::new(format!("{} `{}`: {writer}", resource.kind(), resource.name())))
+    Err(resource
+        .problem(writer)
         .expected(format!("expected a folder that no other user can change, since programs in it run as {owner}"))
         .help("set `owner` to that user, use another path, or check the content and take that access away on the node"))
 }

@@ -1,5 +1,6 @@
 //! Finds resources that exclude each other.
 
+use super::directory::DirectoryResource;
 use super::path;
 use crate::resource::{PathClaim, Resource};
 use std::collections::BTreeMap;
@@ -19,6 +20,7 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
             by_path.entry(path).or_default().push((resource.as_ref(), claim));
         }
     }
+
     let mut problems = Problems::new();
     for claims in by_path.values() {
         let Some(&(whole, _)) = claims.iter().find(|(_, claim)| *claim == PathClaim::Whole) else { continue };
@@ -26,6 +28,7 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
         problems.extend(others.map(|other| conflict_problem(whole, other)));
     }
     problems.extend(find_access_conflicts(&by_path));
+
     for (owner, folder) in exclusive {
         let is_lost = |other: &dyn Resource| other.id().footprint().paths.iter().any(|path| folder.removes(path));
         for other in resources.iter().filter(|other| other.is_wanted() && is_lost(other.as_ref())) {
@@ -44,17 +47,19 @@ type ResourcesByPath<'a> = BTreeMap<&'a str, Vec<(&'a dyn Resource, PathClaim)>>
 fn find_access_conflicts(by_path: &ResourcesByPath<'_>) -> Problems {
     let mut problems = Problems::new();
     let all = by_path.iter().flat_map(|(path, claims)| claims.iter().map(move |(resource, _)| (path, *resource)));
-    for (path, folder) in all.filter(|(_, resource)| resource.kind() == "directory") {
-        let wanted = folder.wanted();
-        if wanted.get("recursive").is_none() {
+    for (path, folder) in all {
+        let Some(below) = folder.downcast::<DirectoryResource>().and_then(|folder| folder.below.as_ref()) else {
             continue;
-        }
+        };
+        let mut wanted = PlainValue::map();
+        below.access.wanted(&mut wanted);
+
         let start = format!("{path}/");
         let inside = by_path.range::<str, _>((Bound::Included(start.as_str()), Bound::Unbounded));
         let inside = inside.take_while(|(inner, _)| inner.starts_with(&start)).flat_map(|(_, claims)| claims);
         for (other, _) in inside.filter(|(other, _)| other.is_wanted()) {
-            let own = other.wanted();
-            let differs = |key: &str| match (wanted.get(key), own.get(key)) {
+            let other_wanted = other.wanted();
+            let differs = |key: &str| match (wanted.get(key), other_wanted.get(key)) {
                 (Some(a), Some(b)) if key == "mode" && other.kind() != "directory" => !is_file_mode(a, b),
                 (Some(a), Some(b)) => a != b,
                 _ => false,

@@ -1,46 +1,44 @@
 //! `replace`: every match of a regular expression in a file that others edit as well.
 
-use super::file_edit::{ContentRewrite, FileEdit};
+use super::edit_attributes::{EditOptions, FileValidation, build_regex};
+use super::file_edit::{ContentRewrite, FileEdit, declare_edit_kind, edit_methods};
 use crate::common_methods;
-use crate::resource::AttributeType::{Number, Text};
 use crate::resource::*;
 use regex::bytes::{Captures, Regex, RegexBuilder};
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind {
-    name: "replace",
-    purpose: "Replaces every match of a regular expression in a file.",
-    naming: ResourceNaming::EDITED_FILE,
-    attributes: ATTRIBUTES,
+pub const KIND: ResourceKind = declare_edit_kind(
+    "replace",
+    "Replaces every match of a regular expression in a file.",
+    ReplaceAttributes::TABLE,
     build,
-    join: None,
-    facts: &[],
-    footprint: Footprint::of_part,
-    tools: &[],
-    failure: FailedChange::Unchanged,
-    undo: UndoRule::BY_CHANGE,
-    // Others write the rest of the file.
-    removal: None,
-    mount_order: MountOrder::ByPath,
-};
+);
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("match", "the regular expression to look for").in_id().required_when("without a label"),
-    Text.named("text", "the replacement, in which `\\1` is the first group of the match")
-        .required_when("unless `with` is set"),
-    Text.named("with", "another name for `text`"),
-    Number
-        .named("count", "the largest number of matches to accept; with more matches, suil fails")
-        .if_omitted("no limit"),
-    Attribute::VALIDATE,
-];
+#[derive(Attributes)]
+struct ReplaceAttributes {
+    /// The regular expression to look for.
+    #[attribute(name = "match", in_id, required_when = "without a label", read = read_pattern)]
+    pattern: Regex,
+    /// The replacement, in which `\1` is the first group of the match.
+    #[attribute(required_when = "unless `with` is set")]
+    text: Option<String>,
+    /// Another name for `text`.
+    with: Option<String>,
+    /// The largest number of matches to accept; with more matches, suil fails.
+    #[attribute(if_omitted = "no limit")]
+    count: Option<i64>,
+    #[attribute(flatten)]
+    validation: FileValidation,
+}
 
 #[derive(Debug)]
 struct ReplaceResource {
     common: CommonAttributes,
     edit: FileEdit,
     pattern: Regex,
-    with: Vec<ReplacementPart>,
+    /// The replacement as it was written.
+    text: String,
+    parts: Vec<ReplacementPart>,
     /// The largest number of matches; 0: any number.
     count: usize,
 }
@@ -53,42 +51,41 @@ enum ReplacementPart {
     Group(usize),
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let edit = FileEdit::read(from)?;
-    let text = from.required("match")?;
-    let pattern = RegexBuilder::new(&text).multi_line(true).build().map_err(|error| {
-        let words = error.to_string();
-        let words = words.lines().last().unwrap_or_default().trim_start_matches("error: ").to_owned();
-        from.attribute_problem("match", &format!("is not a valid regular expression: {words}"))
-            .expected("expected a regular expression")
-    })?;
-    if pattern.is_match(b"") {
-        return Err(from
-            .attribute_problem("match", "finds nothing at all, too")
-            .expected("expected at least one character"));
-    }
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let ReplaceAttributes { pattern, text, with, count, validation } = Attributes::read(from)?;
+    let edit = FileEdit::new(from, &EditOptions { validation, create: false })?;
+
     // `with` is a reserved word in Starlark, so a call can only pass it as `**{"with": …}`.
-    let with = match (from.text("text")?, from.text("with")?) {
-        (Some(text), None) | (None, Some(text)) => parse_replacement(&text),
-        _ => {
-            return Err(from
-                .problem("it needs exactly one new text")
-                .expected("expected `text = \"…\"`, which may be empty"));
-        }
-    };
-    let groups = pattern.captures_len();
-    if let Some(group) = with.iter().find_map(|part| match part {
-        ReplacementPart::Group(group) if *group >= groups => Some(group),
-        _ => None,
-    }) {
+    let Some(text) = text.xor(with) else {
         return Err(from
-            .attribute_problem("with", &format!("contains `\\{group}`, and `match` has {} groups", groups - 1))
-            .expected("expected the number of a group in parentheses"));
+            .problem("it needs exactly one new text")
+            .expected("expected `text = \"…\"`, which may be empty"));
+    };
+    let parts = parse_replacement(&text);
+    let groups = pattern.captures_len() - 1;
+    for part in &parts {
+        if let ReplacementPart::Group(group) = part
+            && *group > groups
+        {
+            return Err(from
+                .attribute_problem("with", &format!("contains `\\{group}`, and `match` has {groups} groups"))
+                .expected("expected the number of a group in parentheses"));
+        }
     }
-    let count = from.number("count")?.unwrap_or(0);
+
+    let count = count.unwrap_or(0);
     let count = usize::try_from(count)
         .map_err(|_| from.attribute_problem("count", &format!("is {count}")).expected("expected a number from 0"))?;
-    Ok(Arc::new(ReplaceResource { common: from.common(format!("{}: {text}", edit.path))?, edit, pattern, with, count }))
+    let common = from.common(format!("{}: {pattern}", edit.path))?;
+    Ok(Arc::new(ReplaceResource { common, edit, pattern, text, parts, count }))
+}
+
+fn read_pattern(given: &GivenAttribute<'_>) -> Result<Regex, Problem> {
+    let pattern = build_regex(given, RegexBuilder::new(&given.text()?).multi_line(true))?;
+    if pattern.is_match(b"") {
+        return Err(given.problem("finds nothing at all, too").expected("expected at least one character"));
+    }
+    Ok(pattern)
 }
 
 fn parse_replacement(text: &str) -> Vec<ReplacementPart> {
@@ -118,41 +115,17 @@ fn parse_replacement(text: &str) -> Vec<ReplacementPart> {
 
 impl Resource for ReplaceResource {
     common_methods!("replace");
-
-    fn requests(&self) -> Vec<FactRequest> {
-        self.edit.requests()
-    }
+    edit_methods!();
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("path", &self.edit.path);
-        wanted.set("match", self.pattern.as_str());
-        let given = &self.common.declaration.attributes;
-        wanted.set("text", given.get("text").or_else(|| given.get("with")).cloned().unwrap_or(PlainValue::Null));
-        wanted
-    }
-
-    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        self.edit.compare(self, facts, effects, force)
-    }
-
-    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
-        Some((&self.edit, self))
-    }
-
-    fn claim(&self) -> Option<(&str, PathClaim)> {
-        Some((&self.edit.path, PathClaim::Part))
-    }
-
-    fn simulate(&self, facts: &mut Facts) {
-        self.edit.simulate(self, facts);
+        PlainValue::from_texts([("path", &*self.edit.path), ("match", self.pattern.as_str()), ("text", &self.text)])
     }
 }
 
 impl ReplaceResource {
     fn expand(&self, found: &Captures<'_>) -> Vec<u8> {
         let mut out = Vec::new();
-        for part in &self.with {
+        for part in &self.parts {
             match part {
                 ReplacementPart::Text(text) => out.extend_from_slice(text.as_bytes()),
                 ReplacementPart::Group(group) => {
@@ -171,6 +144,7 @@ impl ContentRewrite for ReplaceResource {
         if self.count > 0 && count > self.count {
             return Err(format!("`{path}` contains {count} matches of `{pattern}`, and `count` is {}", self.count));
         }
+
         let after = self.pattern.replace_all(before, |found: &Captures<'_>| self.expand(found)).into_owned();
         if self.pattern.is_match(&after) {
             return Err(format!("`{pattern}` matches its own result in `{path}`, so every run would change the file"));
@@ -188,15 +162,13 @@ impl ContentRewrite for ReplaceResource {
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {
         // As it was written: the mask would not know a secret whose escapes were resolved.
-        let written = ["text", "with"].into_iter().find_map(|key| self.declaration().attributes.get(key)?.as_str());
-        let with = written.unwrap_or_default();
-        vec![("replaces", format!("`{}`", self.pattern)), ("with", format!("`{with}`"))]
+        vec![("replaces", format!("`{}`", self.pattern)), ("with", format!("`{}`", self.text))]
     }
 
     fn deferred(&self) -> String {
         // A character that no text contains separates the parts of the command.
         let mut command = format!("s\u{1}{}\u{1}", self.pattern.as_str());
-        for part in &self.with {
+        for part in &self.parts {
             match part {
                 ReplacementPart::Text(text) => {
                     command.push_str(&text.replace('\\', r"\\").replace('&', r"\&").replace('\n', "\\\n"));

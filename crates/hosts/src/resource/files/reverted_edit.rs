@@ -1,7 +1,7 @@
 //! Takes back an edit that has left the data. Only the lines that the edit has changed return, so all other changes of the file stay.
 
 use super::file_edit::{ContentRewrite, FileEdit, join_lines, split_lines, trim_line_end};
-use super::path::{self, ContentDetail, PathState, PathType};
+use super::path::{self, PathState, PathType};
 use crate::resource::*;
 use crate::resource::{node_memory::NodeMemory, node_text::redact::HIDDEN};
 use similar::DiffTag;
@@ -195,7 +195,7 @@ impl Resource for RevertedEdit {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("path", PlainValue::from(&self.file.path)), ("ensure", PlainValue::from("absent"))])
+        PlainValue::from_texts([("path", self.file.path.as_str()), ("ensure", "absent")])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -223,8 +223,7 @@ impl Resource for RevertedEdit {
             return self.file.simulate(self, facts);
         }
 
-        let request = path::request_path(&self.file.path, ContentDetail::Content);
-        path::simulate_path(facts, &self.file.path, &request, |fields| *fields = path::build_missing_fields(fields));
+        path::simulate_state(facts, &self.file.request(), PathState::simulate_removal);
     }
 }
 
@@ -238,7 +237,7 @@ impl RevertedEdit {
     }
 
     fn find_emptied_file(&self, facts: &Facts) -> Option<PathState> {
-        let found = PathState::read(facts, &path::request_path(&self.file.path, ContentDetail::Content)).ok()?;
+        let found: PathState = facts.read(&self.file.request()).ok()?;
         let is_emptied = self.judge(found.content.as_deref()?) == EditState::InForce(Vec::new());
         (self.removes_empty_file && is_emptied && found.kind == PathType::File).then_some(found)
     }

@@ -18,7 +18,7 @@ impl RevertedLink {
 
     /// Asks whether the node has the original of a file that was at `path` itself.
     pub fn request_original(path: &str) -> FactRequest {
-        FactRequest::new("test", [format!("find_newest_original {}", shell::quote(path)).as_str()])
+        TestFact::request(&format!("find_newest_original {}", shell::quote(path)))
     }
 
     fn request(&self) -> FactRequest {
@@ -34,19 +34,18 @@ impl Resource for RevertedLink {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("ensure", PlainValue::from("absent"))])
+        PlainValue::from_texts([("path", self.name()), ("ensure", "absent")])
     }
 
     fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found =
-            PathState::read(facts, &self.request()).map_err(|words| path::unknown_state_problem(self, &words))?;
+        let found: PathState = facts.require(self, &self.request())?;
         if found.kind != PathType::Link {
             return Ok(Vec::new());
         }
 
         Ok(vec![ResourceChange {
             title: format!("restore the original of {}", self.name()),
-            diff: ResourceDiff::default().attribute("target", found.target.clone(), None),
+            diff: ResourceDiff::of("target", found.target.as_deref(), None),
             action: OperationAction::call("restore_linked_file", [self.name()]),
             removed_parts: Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry()),
             guards_access: found.is_access_path(self.name()),
@@ -59,6 +58,6 @@ impl Resource for RevertedLink {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        path::simulate_path(facts, self.name(), &self.request(), |fields| fields.set("type", "file"));
+        path::simulate_state(facts, &self.request(), |state| state.kind = PathType::File);
     }
 }

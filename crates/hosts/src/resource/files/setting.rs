@@ -1,42 +1,43 @@
 //! `setting`: one setting in a configuration file that others edit as well.
 
-use super::file_edit::{ContentRewrite, FileEdit, join_lines, split_lines, trim_line_end};
+use super::edit_attributes::{CommentSign, EditOptions};
+use super::file_edit::{
+    ContentRewrite, FileEdit, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
+};
 use super::setting_separator::{AUTOMATIC, find_separator, is_read_by_shell};
 use crate::common_methods;
-use crate::resource::AttributeType::Text;
 use crate::resource::*;
 use std::borrow::Cow;
 use suil_base::core::shell;
 
-pub const KIND: ResourceKind = ResourceKind {
-    name: "setting",
-    purpose: "Sets one key in a configuration file, such as an INI file.",
-    naming: ResourceNaming::EDITED_FILE,
-    attributes: ATTRIBUTES,
+pub const KIND: ResourceKind = declare_edit_kind(
+    "setting",
+    "Sets one key in a configuration file, such as an INI file.",
+    SettingAttributes::TABLE,
     build,
-    join: None,
-    facts: &[],
-    footprint: Footprint::of_part,
-    tools: &[],
-    failure: FailedChange::Unchanged,
-    undo: UndoRule::BY_CHANGE,
-    // Others write the rest of the file.
-    removal: None,
-    mount_order: MountOrder::ByPath,
-};
+);
 
-const ATTRIBUTES: &[Attribute] = &[
-    Text.named("key", "the name of the setting").in_id().required_when("without a label"),
-    Text.named("value", "the value, exactly as it should be in the file").required(),
-    Text.named("section", "the name of its `[section]`, or a block such as `Match User git`")
-        .if_omitted("before the first section"),
-    Text.named("separator", "the text between key and value; `auto` follows the other lines of the file")
-        .defaults_to("auto"),
-    Attribute::COMMENT_SIGN,
-    Attribute::ensure("`absent` removes the setting"),
-    Attribute::VALIDATE,
-    Attribute::CREATE,
-];
+#[derive(Attributes)]
+struct SettingAttributes {
+    /// The name of the setting.
+    #[attribute(in_id, required_when = "without a label", read = GivenAttribute::line)]
+    key: Option<String>,
+    /// The value, exactly as it should be in the file.
+    #[attribute(required, read = read_value)]
+    value: Option<String>,
+    /// The name of its `[section]`, or a block such as `Match User git`.
+    #[attribute(if_omitted = "before the first section", read = GivenAttribute::line)]
+    section: Option<String>,
+    /// The text between key and value; `auto` follows the other lines of the file.
+    #[attribute(default = AUTOMATIC, read = GivenAttribute::line)]
+    separator: Option<String>,
+    #[attribute(flatten)]
+    comment: CommentSign,
+    /// `absent` removes the setting.
+    ensure: Ensure,
+    #[attribute(flatten)]
+    options: EditOptions,
+}
 
 /// The last line that sets the key is changed. Without such a line, a commented default is replaced, or else the setting
 /// is added at the end of its section. `with_setting` in `files/edit.sh` has the same rules.
@@ -52,11 +53,11 @@ struct SettingResource {
     follows_file: bool,
     comment: String,
     form: SettingForm,
-    present: bool,
+    ensure: Ensure,
 }
 
 /// The form of the sections in the file.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 enum SettingForm {
     /// `[name]`.
     Sections,
@@ -69,24 +70,13 @@ enum SettingForm {
     Shell,
 }
 
-fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
-    let present = from.present()?;
-    let edit = FileEdit::read(from)?;
-    let text = |key: &str| from.line(key).map(|text| text.map(|text| text.trim().to_owned()));
-    let key = text("key")?.filter(|key| !key.is_empty());
-    let key =
-        key.ok_or_else(|| from.attribute_problem("key", "is missing").expected("expected the name of the setting"))?;
+fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
+    let attributes = SettingAttributes::read(from)?;
+    let edit = FileEdit::new(from, &attributes.options)?;
+    let (section, key) = attributes.find_section_and_key(from)?;
 
-    // An id has the form `[section] key`.
-    let given_section = text("section")?.filter(|section| !section.is_empty());
-    let (section, key) = match key.strip_prefix('[').and_then(|rest| rest.split_once("] ")) {
-        Some((section, key)) if given_section.is_none() => (Some(section.to_owned()), key.to_owned()),
-        _ => (given_section, key),
-    };
-
-    let (separator, follows_file) =
-        choose_separator(from.line("separator")?.as_deref(), &edit.path, section.as_deref());
-    let comment = text("comment")?.unwrap_or_else(|| "#".to_owned());
+    let (separator, follows_file) = choose_separator(attributes.separator.as_deref(), &edit.path, section);
+    let comment = attributes.comment.as_str().trim();
     if separator.is_empty() || comment.is_empty() {
         let which = if separator.is_empty() { "separator" } else { "comment" };
         return Err(from.attribute_problem(which, "is empty").expected("expected a text such as `=` or `#`"));
@@ -97,51 +87,60 @@ fn build(from: &ResourceAttributes<'_>) -> Result<Arc<dyn Resource>, Problem> {
         _ if edit.path.starts_with("/etc/php") || edit.path.ends_with("/php.ini") => SettingForm::Flat,
         _ => SettingForm::Sections,
     };
-    let value = match from.value("value") {
-        Some(PlainValue::Int(number)) => Some(number.to_string()),
-        _ => text("value")?,
-    };
-    // The programs that read such a file drop these spaces, and so would the next comparison.
-    if matches!(from.value("value"), Some(PlainValue::Str(text)) if text.trim_matches([' ', '\t']) != text) && present {
-        return Err(from
-            .attribute_problem("value", "begins or ends with a space")
-            .help("remove the space, or add the quotes that the file needs to keep it"));
-    }
-    if value.is_none() && present {
-        return Err(from.attribute_problem("value", "is missing").expected("expected the value of the setting"));
-    }
 
-    let name = match &section {
+    let name = match section {
         Some(section) => format!("{}: [{section}] {key}", edit.path),
         None => format!("{}: {key}", edit.path),
     };
     let setting = SettingResource {
         common: from.common(name)?,
         edit,
-        key,
-        value: value.unwrap_or_default(),
-        section,
+        key: key.to_owned(),
+        value: attributes.check_value(from)?,
+        section: section.map(str::to_owned),
         separator,
         follows_file,
-        comment,
+        comment: comment.to_owned(),
         form,
-        present,
+        ensure: attributes.ensure,
     };
-    let line = setting.build_line();
-    let is_read_back = setting.find_value(line.as_bytes()) == Some(setting.value.as_bytes());
-    if !is_read_back || setting.read_header(line.as_bytes()).is_some() || line.starts_with(&setting.comment) {
-        return Err(from
-            .problem("its line would not be read as this setting")
-            .expected("expected a `key` that begins neither a section nor a comment"));
-    }
-    if let Some(section) = &setting.section
-        && setting.read_header(setting.build_header(section).as_bytes()).is_none()
-    {
-        return Err(from
-            .attribute_problem("section", &format!("is `{section}`"))
-            .expected("expected a block such as `Match User git`, since the separator is blank"));
-    }
+    setting.check_read_back(from)?;
     Ok(Arc::new(setting))
+}
+
+fn read_value(given: &GivenAttribute<'_>) -> Result<String, Problem> {
+    if let PlainValue::Int(number) = given.value { Ok(number.to_string()) } else { given.text() }
+}
+
+impl SettingAttributes {
+    fn find_section_and_key(&self, from: &ResourceAttributes<'_>) -> Result<(Option<&str>, &str), Problem> {
+        let [section, key] = [&self.section, &self.key].map(|text| text.as_deref().map(str::trim).and_then(non_empty));
+        let key = key
+            .ok_or_else(|| from.attribute_problem("key", "is missing").expected("expected the name of the setting"))?;
+
+        // An id has the form `[section] key`.
+        Ok(match key.strip_prefix('[').and_then(|rest| rest.split_once("] ")) {
+            Some((section_of_id, key)) if section.is_none() => (Some(section_of_id), key),
+            _ => (section, key),
+        })
+    }
+
+    /// Returns the value, which may be empty for an absent setting.
+    fn check_value(&self, from: &ResourceAttributes<'_>) -> Result<String, Problem> {
+        if self.value.is_none() && self.ensure.is_present() {
+            return Err(from.attribute_problem("value", "is missing").expected("expected the value of the setting"));
+        }
+
+        let value = self.value.as_deref().unwrap_or_default();
+        let line = from.check_line("value", value)?;
+        // The programs that read such a file drop these spaces, and so would the next comparison.
+        if value.trim_matches([' ', '\t']) != value && self.ensure.is_present() {
+            return Err(from
+                .attribute_problem("value", "begins or ends with a space")
+                .help("remove the space, or add the quotes that the file needs to keep it"));
+        }
+        Ok(line.trim().to_owned())
+    }
 }
 
 /// Returns the separator, and whether the content of the file may decide otherwise.
@@ -158,48 +157,50 @@ fn choose_separator(given: Option<&str>, path: &str, section: Option<&str>) -> (
 
 impl Resource for SettingResource {
     common_methods!("setting");
-
-    fn requests(&self) -> Vec<FactRequest> {
-        self.edit.requests()
-    }
+    edit_methods!();
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::map();
-        wanted.set("path", &self.edit.path);
-        wanted.set("ensure", if self.present { "present" } else { "absent" });
-        wanted.set("key", &self.key);
-        if let Some(section) = &self.section {
-            wanted.set("section", section);
-        }
-        if self.present {
+        let mut wanted =
+            PlainValue::from_texts([("path", &*self.edit.path), ("ensure", self.ensure.word()), ("key", &self.key)]);
+        self.section.add_to(&mut wanted, "section");
+        if self.present() {
             wanted.set("value", &self.value);
         }
         wanted
     }
-
-    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        self.edit.compare(self, facts, effects, force)
-    }
-
-    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
-        Some((&self.edit, self))
-    }
-
-    fn claim(&self) -> Option<(&str, PathClaim)> {
-        Some((&self.edit.path, PathClaim::Part))
-    }
-
-    fn simulate(&self, facts: &mut Facts) {
-        self.edit.simulate(self, facts);
-    }
 }
 
 impl SettingResource {
+    /// Refuses a setting whose line or header the next comparison would not recognise.
+    fn check_read_back(&self, from: &ResourceAttributes<'_>) -> Result<(), Problem> {
+        let line = self.build_line();
+        let has_value = self.find_value(line.as_bytes()) == Some(self.value.as_bytes());
+        if !has_value || self.read_header(line.as_bytes()).is_some() || line.starts_with(&self.comment) {
+            return Err(from
+                .problem("its line would not be read as this setting")
+                .expected("expected a `key` that begins neither a section nor a comment"));
+        }
+
+        if let Some(section) = &self.section
+            && self.read_header(self.build_header(section).as_bytes()).is_none()
+        {
+            return Err(from
+                .attribute_problem("section", &format!("is `{section}`"))
+                .expected("expected a block such as `Match User git`, since the separator is blank"));
+        }
+        Ok(())
+    }
+
     fn adapt_to(&self, content: &[u8]) -> SettingResource {
         let separator =
             find_separator(&String::from_utf8_lossy(content), &self.key, &self.comment, self.section.is_some());
         let form = if separator == " " { SettingForm::Blocks } else { self.form };
         SettingResource { separator: separator.to_owned(), follows_file: false, form, ..self.clone() }
+    }
+
+    /// True if the line sets the key. A switch such as `skip-networking` has no separator, and can only be removed.
+    fn is_active(&self, line: &[u8]) -> bool {
+        self.find_value(line).is_some() || !self.present() && line.trim_ascii() == self.key.as_bytes()
     }
 
     fn is_in_place(&self, line: &[u8]) -> bool {
@@ -231,13 +232,13 @@ impl SettingResource {
     /// The value, if the line sets the key.
     fn find_value<'a>(&self, line: &'a [u8]) -> Option<&'a [u8]> {
         let (key, rest) = line.trim_ascii().split_at_checked(self.key.len())?;
-        let own = self.key.as_bytes();
+        let wanted_key = self.key.as_bytes();
         if self.form == SettingForm::Blocks {
             let ends = rest.first().is_none_or(|byte| matches!(byte, b' ' | b'\t'));
-            return (ends && key.eq_ignore_ascii_case(own)).then(|| rest.trim_ascii());
+            return (ends && key.eq_ignore_ascii_case(wanted_key)).then(|| rest.trim_ascii());
         }
         let value = rest.trim_ascii_start().strip_prefix(self.separator.trim().as_bytes())?;
-        (key == own).then(|| value.trim_ascii())
+        (key == wanted_key).then(|| value.trim_ascii())
     }
 
     /// True for a setting behind the start of a comment. Sentences have a blank there.
@@ -282,6 +283,10 @@ impl SettingResource {
     }
 }
 
+fn join_lines_except(lines: &[Cow<'_, [u8]>], removed: &[usize], end: &[u8]) -> Vec<u8> {
+    join_lines(lines.iter().enumerate().filter(|(at, _)| !removed.contains(at)).map(|(_, line)| line), end)
+}
+
 impl ContentRewrite for SettingResource {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
         if self.follows_file {
@@ -291,26 +296,20 @@ impl ContentRewrite for SettingResource {
         let (mut lines, end) = split_lines(before);
         let scope = self.find_scope(&lines);
         let line_at = |at: usize| lines.get(at).map(|line| trim_line_end(line)).unwrap_or_default();
-        let candidates = || scope.iter().filter(|(_, is_header)| !is_header).map(|(at, _)| *at);
-        // A switch such as `skip-networking` has no separator.
-        let is_switch = |line: &[u8]| !self.present && line.trim_ascii() == self.key.as_bytes();
-        let is_active = |line: &[u8]| self.find_value(line).is_some() || is_switch(line);
-        let active: Vec<usize> = candidates().filter(|at| is_active(line_at(*at))).collect();
-        let place = active.last().copied().filter(|_| self.present);
-        let spare = || candidates().rfind(|at| self.is_commented_default(line_at(*at)));
-        let place = place.or_else(|| if self.present { spare() } else { None });
-        let is_same = place.is_some_and(|at| self.is_in_place(line_at(at)));
-        let others: Vec<usize> = match (self.present, self.form) {
-            (true, SettingForm::Sections | SettingForm::Flat | SettingForm::Shell) => Vec::new(),
-            _ => active.into_iter().filter(|at| Some(*at) != place).collect(),
-        };
-        if (is_same || !self.present) && others.is_empty() {
-            return Ok(before.to_vec());
+        let candidates = Vec::from_iter(scope.iter().filter(|(_, is_header)| !is_header).map(|(at, _)| *at));
+        let mut active = Vec::from_iter(candidates.iter().copied().filter(|at| self.is_active(line_at(*at))));
+        if !self.present() {
+            return Ok(join_lines_except(&lines, &active, end));
         }
+
+        let place = active.pop().or_else(|| candidates.into_iter().rfind(|at| self.is_commented_default(line_at(*at))));
+        let is_same = place.is_some_and(|at| self.is_in_place(line_at(at)));
+        let duplicates = if self.form == SettingForm::Blocks { active } else { Vec::new() };
+
         let wanted = |indent: &[u8]| Cow::Owned([indent, self.build_line().as_bytes(), end].concat());
         let last = scope.iter().rev().find(|(at, _)| !line_at(*at).trim_ascii().is_empty()).map(|(at, _)| at + 1);
         match (place, &self.section) {
-            _ if !self.present || is_same => {}
+            _ if is_same => {}
             (Some(at), _) => {
                 if let Some(line) = lines.get_mut(at) {
                     let indent = line.iter().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
@@ -326,21 +325,16 @@ impl ContentRewrite for SettingResource {
             }
             (None, _) => lines.insert(last.unwrap_or(0), wanted(b"")),
         }
-        let mut at = 0;
-        lines.retain(|_| {
-            at += 1;
-            !others.contains(&(at - 1))
-        });
-        Ok(join_lines(&lines, end))
+        Ok(join_lines_except(&lines, &duplicates, end))
     }
 
     fn title(&self) -> String {
         let (path, key) = (&self.edit.path, &self.key);
-        if self.present { format!("set {key} in {path}") } else { format!("remove {key} from {path}") }
+        if self.present() { format!("set {key} in {path}") } else { format!("remove {key} from {path}") }
     }
 
     fn present(&self) -> bool {
-        self.present
+        self.ensure.is_present()
     }
 
     fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
@@ -361,22 +355,18 @@ impl ContentRewrite for SettingResource {
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {
-        let section = self.section.iter().filter(|_| !self.present).map(|section| ("section", section.clone()));
-        section.chain((self.follows_file && self.present).then(|| ("separator", "as in the file".to_owned()))).collect()
+        let section = self.section.iter().filter(|_| !self.present()).map(|section| ("section", section.clone()));
+        section
+            .chain((self.follows_file && self.present()).then(|| ("separator", "as in the file".to_owned())))
+            .collect()
     }
 
     fn deferred(&self) -> String {
-        let form = match self.form {
-            SettingForm::Sections => "sections",
-            SettingForm::Blocks => "blocks",
-            SettingForm::Flat => "flat",
-            SettingForm::Shell => "shell",
-        };
         let section = self.section.as_deref().unwrap_or_default();
-        let ensure = if self.present { "present" } else { "absent" };
         let separator = if self.follows_file { AUTOMATIC } else { &self.separator };
-        let words = [self.key.as_str(), &self.value, section, separator, &self.comment, ensure, form];
-        format!("with_setting {{path}} {}", shell::join(words))
+        let arguments =
+            [&*self.key, &self.value, section, separator, &self.comment, self.ensure.word(), self.form.word()];
+        format!("with_setting {{path}} {}", shell::join(arguments))
     }
 }
 

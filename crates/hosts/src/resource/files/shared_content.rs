@@ -3,9 +3,9 @@
 //!
 //! The node's list has an entry `content SHA256 PATH` for each content that suil alone gave the file.
 
-use super::path::{self, ContentDetail};
+use super::path::{self, ContentDetail, PathDigest, PathState};
 use crate::resource::node_memory::{ManagedList, MemoryUpdate};
-use crate::resource::{FactAnswer, FactRequest, Facts, PathClaim, Resource, ResourceId};
+use crate::resource::{FactRequest, Facts, PathClaim, Resource, ResourceId};
 use std::sync::Arc;
 use suil_base::core::CollectMap;
 
@@ -40,9 +40,9 @@ fn list_entries(list: &ManagedList) -> impl Iterator<Item = (&ResourceId, &str, 
 
 /// The digests with which the file at `path` may be removed. Empty if suil owns its content.
 pub fn list_own_digests(list: &ManagedList, path: &str) -> Vec<String> {
-    let own = list_entries(list).filter(|(_, _, known)| *known == path).map(|(_, sha256, _)| sha256);
+    let listed = list_entries(list).filter(|(_, _, known)| *known == path).map(|(_, sha256, _)| sha256);
     let crontab = is_crontab(path).then_some(UNKNOWN);
-    own.chain(crontab).map(str::to_owned).collect()
+    listed.chain(crontab).map(str::to_owned).collect()
 }
 
 pub fn request_digest(path: &str) -> FactRequest {
@@ -58,17 +58,20 @@ pub fn update_contents(update: &mut MemoryUpdate, list: &ManagedList, resources:
             update.remove((*id).clone());
         }
     }
+
     for file in resources.iter().filter(|one| is_shared(one.as_ref()) && one.is_wanted()) {
         let path = file.name();
-        let writers = resources.iter().filter(|one| one.claim().is_some_and(|(own, _)| own == path));
+        let writers = resources.iter().filter(|one| one.claim().is_some_and(|(claimed, _)| claimed == path));
         let mut content = SharedContent::new(path, writers.map(|one| one.as_ref()).collect(), facts);
         let known: Vec<_> = entries.iter().filter(|(_, _, known)| *known == path).collect();
+
         let (before, is_made) = (content.digest(), list.is_made(&file.id()));
         if content.is_missing() || known.is_empty() && is_made {
             content.clear();
         } else if !is_made || before == UNKNOWN || !known.iter().any(|(_, sha256, _)| *sha256 == before) {
             continue;
         }
+
         let after = content.write();
         // The content before stays valid, since the run may end before the file is written.
         let outdated = known.iter().filter(|(_, sha256, _)| *sha256 != before && *sha256 != after);
@@ -95,27 +98,23 @@ impl<'a> SharedContent<'a> {
         SharedContent { path, writers, facts }
     }
 
-    /// A field of the most detailed answer about the file.
-    fn read_field(&self, name: &str) -> Option<String> {
+    /// The most detailed answer about the file.
+    fn read_answer(&self) -> Option<PathDigest> {
         let details = [ContentDetail::Content, ContentDetail::Digest(""), ContentDetail::Nothing];
-        let mut requests = details.into_iter().map(|detail| path::request_path(self.path, detail));
-        requests.find_map(|request| self.facts.known_fields(&request).ok())?.text(name)
+        details.into_iter().find_map(|detail| self.facts.read(&path::request_path(self.path, detail)).ok())
     }
 
     fn is_missing(&self) -> bool {
-        self.read_field("type").as_deref() == Some("missing")
+        self.read_answer().is_some_and(|answer| answer.is_missing())
     }
 
     fn digest(&self) -> String {
-        self.read_field("sha256").filter(|sha256| !sha256.is_empty()).unwrap_or_else(|| UNKNOWN.to_owned())
+        let sha256 = self.read_answer().and_then(|answer| answer.sha256);
+        sha256.filter(|sha256| !sha256.is_empty()).unwrap_or_else(|| UNKNOWN.to_owned())
     }
 
     fn clear(&mut self) {
-        self.facts.update(path::PATH_FACT, self.path, |_, answer| {
-            if let FactAnswer::Known(fields) = answer {
-                *fields = path::build_missing_fields(fields);
-            }
-        });
+        path::simulate_known_state(&mut self.facts, self.path, PathState::simulate_removal);
     }
 
     /// Returns the digest after the changes of all writers.

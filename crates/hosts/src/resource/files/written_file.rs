@@ -79,7 +79,7 @@ impl<'a> NewEntry<'a> {
 
 /// True if the facts say that the path of `folder` contains no symlink.
 pub fn is_plain_folder(facts: &Facts, folder: &str) -> bool {
-    PathState::read(facts, &request_path(folder, ContentDetail::Nothing)).is_ok_and(|found| found.real.is_none())
+    facts.read::<PathState>(&request_path(folder, ContentDetail::Nothing)).is_ok_and(|found| found.real.is_none())
 }
 
 /// The line that creates the private folder `staging` in `folder`, and changes to it.

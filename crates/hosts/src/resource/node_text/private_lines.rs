@@ -4,7 +4,7 @@ use super::named_secrets::cover_named_secrets;
 use super::redact::HIDDEN;
 use crate::resource::files::path::{PATH_FACT, PathState, PathType, list_folders_above};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::{FactAnswer, FactRequest, Facts, Resource, ResourceChange};
+use crate::resource::{FactRequest, Facts, Fields, Resource, ResourceChange};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::secret_shapes::{cover_possible_tokens, find_private_keys};
@@ -62,10 +62,9 @@ pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String,
     let mut covers = BTreeMap::new();
     for line in text.lines().filter(|line| !line.trim().is_empty()) {
         let mut shown = cover_named_secrets(line, &|_| HIDDEN.to_owned()).into_owned();
-        if keys
-            .iter()
-            .any(|key| key.contains(line.trim()) || key.lines().any(|row| line.contains(row) && row.len() > 16))
-        {
+        let is_in_key =
+            |key: &&str| key.contains(line.trim()) || key.lines().any(|row| line.contains(row) && row.len() > 16);
+        if keys.iter().any(is_in_key) {
             HIDDEN.clone_into(&mut shown);
         } else if !is_own_text {
             shown = cover_possible_tokens(&shown, HIDDEN);
@@ -78,15 +77,19 @@ pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String,
     covers
 }
 
+/// The part of any fact that has the text of a file.
+#[derive(Fields)]
+struct FileLines {
+    content: Vec<String>,
+}
+
 /// The lines that a resource writes to a node, found by applying it to an empty file.
 pub fn list_wanted_lines(resource: &dyn Resource, facts: &Facts) -> BTreeSet<String> {
     let mut empty = Facts { family: facts.family.clone(), ssh_user: facts.ssh_user.clone(), ..Facts::default() };
     resource.simulate(&mut empty);
-    let known = empty.answers.into_values().filter_map(|answer| match answer {
-        FactAnswer::Known(mut fields) => fields.0.remove("content"),
-        FactAnswer::Unknown(_) => None,
-    });
-    known.flat_map(|text| String::from_utf8_lossy(&text).lines().map(str::to_owned).collect::<Vec<_>>()).collect()
+
+    let files = empty.iter().filter_map(|(request, _)| empty.read::<FileLines>(request).ok());
+    files.flat_map(|file| file.content).collect()
 }
 
 /// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
@@ -108,7 +111,7 @@ pub fn is_readable_by_all(resource: &dyn Resource, facts: &Facts) -> bool {
 /// True if the file exists, and all users of the node can read it.
 pub fn is_open_file(path: &str, facts: &Facts) -> bool {
     let Some((request, _)) = facts.find(PATH_FACT, path) else { return false };
-    let Ok(state) = PathState::read(facts, request) else { return false };
+    let Ok(state) = facts.read::<PathState>(request) else { return false };
 
     *state.follow_links().0 == PathType::File && is_open_to_all(request, facts) && has_open_folders(path, facts)
 }
@@ -120,7 +123,7 @@ fn has_open_folders(path: &str, facts: &Facts) -> bool {
 
 /// True if the path does not exist, or all users can enter the folder or read the file.
 fn is_open_to_all(request: &FactRequest, facts: &Facts) -> bool {
-    let Ok(state) = PathState::read(facts, request) else { return false };
+    let Ok(state) = facts.read::<PathState>(request) else { return false };
     let (kind, access) = state.follow_links();
     let needed = match kind {
         PathType::Missing => return true,
@@ -133,7 +136,7 @@ fn is_open_to_all(request: &FactRequest, facts: &Facts) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::{FactFields, PlannedEffects, build_resource, plan_changes};
+    use crate::resource::{FactAnswer, FactFields, PlannedEffects, build_resource, plan_changes};
     use suil_base::core::PlainValue;
 
     /// The diff of a file with two lines of the node; another resource contains the first one.

@@ -1,11 +1,11 @@
 //! Requests for many files as a few short ones. They give the two usual answers: a regular file with the wanted digest, and
 //! a path in a missing folder. Each other file is requested by itself afterwards.
 
-use super::{ContentDetail, PATH_FACT, build_missing_fields, is_below, parent_folder, parse_path_answer, request_path};
-use crate::resource::{FactAnswer, FactFields, FactRequest, Facts};
+use super::path_answer::Inode;
+use super::{PATH_FACT, PathState, PathType, is_below, parent_folder, request_parent};
+use crate::resource::{FactRequest, Facts, Fields};
 use std::collections::HashMap;
-use suil_base::core::OrderBy;
-use suil_base::core::digest;
+use suil_base::core::{OrderBy, digest};
 
 /// Fewer files are not worth a possible second round trip.
 const FEWEST_FILES: usize = 100;
@@ -23,6 +23,15 @@ struct FileBundle<'a> {
     /// A folder that contains all of its files.
     folder: &'a str,
     files: Vec<WantedFile<'a>>,
+}
+
+/// It has no fields if none of the files exists.
+#[derive(Default, Fields)]
+struct BundleFact {
+    /// The line of `stat` for each regular file.
+    stats: Option<String>,
+    /// The lines of `sha256sum`, or `same` if all files have the wanted digests.
+    sums: Option<String>,
 }
 
 #[derive(Clone, Copy)]
@@ -48,17 +57,17 @@ impl<'a> BundledRequests<'a> {
     pub fn unbundle(&self, facts: &mut Facts) -> Vec<FactRequest> {
         let mut open = Vec::new();
         for (bundle, request) in self.bundles.iter().zip(&self.requests) {
-            let [stats, sums] = match facts.answers.remove(request) {
-                Some(FactAnswer::Known(fields)) => ["stats", "sums"].map(|name| fields.text(name).unwrap_or_default()),
-                _ => Default::default(),
-            };
-            let is_same = sums == "same";
-            let (stats, sums) = (index_by_name(&stats, ":./"), index_by_name(&sums, "  ./"));
+            let fact: BundleFact = facts.read(request).unwrap_or_default();
+            facts.answers.remove(request);
+
+            let is_same = fact.sums.as_deref() == Some("same");
+            let stats = index_by_name(fact.stats.as_deref().unwrap_or_default(), ":./");
+            let sums = index_by_name(fact.sums.as_deref().unwrap_or_default(), "  ./");
             for file in &bundle.files {
                 let name = bundle.name(file);
                 let stat = stats.get(name).filter(|_| is_same || sums.get(name) == Some(&file.sha256));
-                match file.build_answer(stat.copied(), facts) {
-                    Some(answer) => facts.insert(file.request.clone(), answer),
+                match file.find_state(stat.copied(), facts) {
+                    Some(state) => facts.put(file.request, &state),
                     None => open.push(file.request.clone()),
                 }
             }
@@ -89,7 +98,10 @@ impl<'a> FileBundle<'a> {
         let names: Vec<String> = self.files.iter().map(|file| format!("./{}", self.name(file))).collect();
         let sums: String =
             self.files.iter().zip(&names).map(|(file, name)| format!("{}  {name}\n", file.sha256)).collect();
-        FactRequest::new("many_files", [self.folder, &names.join("\n"), &digest::sha256(sums.as_bytes())])
+        FactRequest::typed::<BundleFact>(
+            "many_files",
+            [self.folder, &names.join("\n"), &digest::sha256(sums.as_bytes())],
+        )
     }
 }
 
@@ -103,16 +115,17 @@ impl<'a> WantedFile<'a> {
     }
 
     /// `stat` is the line of a path that has the wanted digest. The answer about its folder tells if a symlink leads there.
-    fn build_answer(&self, stat: Option<&str>, facts: &Facts) -> Option<FactAnswer> {
-        let folder = facts.known_fields(&request_path(parent_folder(self.path), ContentDetail::Nothing)).ok()?;
-        match (folder.bytes("type")?, folder.bytes("real")) {
-            (b"missing", None) => Some(FactAnswer::Known(build_missing_fields(folder))),
-            (b"directory", None) => {
-                let mut raw = FactFields::from_pairs([("stat", stat?), ("sha256", self.sha256)]);
-                raw.set("uid", folder.bytes("me_uid")?);
-                raw.set("gid", folder.bytes("me_gid")?);
-                let answer = parse_path_answer(raw);
-                matches!(&answer, FactAnswer::Known(fields) if fields.bytes("type") == Some(b"file")).then_some(answer)
+    fn find_state(&self, stat: Option<&str>, facts: &Facts) -> Option<PathState> {
+        let folder: PathState = facts.read(&request_parent(self.path)).ok()?;
+        match (folder.kind, folder.real) {
+            (PathType::Missing, None) => Some(PathState { me: folder.me, ..PathState::default() }),
+            (PathType::Directory, None) => {
+                let file = PathState::from_inodes(Inode::parse(stat?)?, None);
+                (file.kind == PathType::File).then(|| PathState {
+                    sha256: Some(self.sha256.to_owned()),
+                    me: folder.me,
+                    ..file
+                })
             }
             _ => None,
         }

@@ -1,11 +1,12 @@
-//! The state of a path, from the fields of an answer.
+//! The state of a path, which is the type of the fact `path`.
 
 use super::format_mode;
 use crate::resource::files::file_access::is_access_path;
-use crate::resource::{FactFields, FactRequest, Facts};
+use crate::resource::{FactRequest, Facts, FileContent};
 
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum PathType {
+    #[default]
     Missing,
     File,
     Directory,
@@ -15,7 +16,21 @@ pub enum PathType {
 }
 
 impl PathType {
-    fn from_word(word: &str) -> PathType {
+    /// Reads the bits of the type in a mode of `stat`.
+    pub(super) fn from_raw_mode(mode: u32) -> Option<PathType> {
+        Some(PathType::from_word(match mode & 0o170_000 {
+            0o100_000 => "file",
+            0o040_000 => "directory",
+            0o120_000 => "link",
+            0o010_000 => "fifo",
+            0o020_000 => "character device",
+            0o060_000 => "block device",
+            0o140_000 => "socket",
+            _ => return None,
+        }))
+    }
+
+    pub(super) fn from_word(word: &str) -> PathType {
         match word {
             "missing" => PathType::Missing,
             "file" => PathType::File,
@@ -25,14 +40,22 @@ impl PathType {
         }
     }
 
+    pub(super) fn word(&self) -> &str {
+        match self {
+            PathType::Missing => "missing",
+            PathType::File => "file",
+            PathType::Directory => "directory",
+            PathType::Link => "link",
+            PathType::Other(word) => word,
+        }
+    }
+
     /// The type in messages, such as `a directory`.
     pub fn noun(&self) -> String {
         match self {
             PathType::Missing => "nothing".to_owned(),
-            PathType::File => "a file".to_owned(),
-            PathType::Directory => "a directory".to_owned(),
             PathType::Link => "a symlink".to_owned(),
-            PathType::Other(word) => format!("a {word}"),
+            other => format!("a {}", other.word()),
         }
     }
 }
@@ -59,7 +82,7 @@ impl PathAccess {
 }
 
 /// The state of a path.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct PathState {
     pub kind: PathType,
     pub access: PathAccess,
@@ -80,6 +103,10 @@ pub struct PathState {
     pub changed_at: Option<i64>,
     /// The user and the group of the session.
     pub me: (String, String),
+    /// Only in a simulation: the `creates` of a command does not say whether it is a file or a folder.
+    pub is_type_guessed: bool,
+    /// Only in a simulation: the keys in a file that the node downloads.
+    pub fingerprints: Option<String>,
 }
 
 impl PathState {
@@ -88,26 +115,7 @@ impl PathState {
     /// # Errors
     /// The state is unknown; the message is the node's.
     pub fn read(facts: &Facts, request: &FactRequest) -> Result<PathState, String> {
-        let fields = facts.known_fields(request)?;
-        let kind = fields.text("type").ok_or("the answer has no type")?;
-        let to = fields.text("to_type").map(|kind| (PathType::from_word(&kind), read_access(fields, "to_")));
-        let size = fields.text(if to.is_some() { "to_size" } else { "size" });
-        let changed_at = fields.text(if to.is_some() { "to_mtime" } else { "mtime" });
-        let me = |name| fields.text(name).unwrap_or_else(|| "0".to_owned());
-        Ok(PathState {
-            kind: PathType::from_word(&kind),
-            access: read_access(fields, ""),
-            target: fields.text("target"),
-            real: fields.text("real").filter(|real| !real.is_empty()),
-            stray: fields.text("stray"),
-            to,
-            sha256: fields.text("sha256"),
-            content: fields.bytes("content").map(<[u8]>::to_vec),
-            size: size.and_then(|size| size.parse().ok()).unwrap_or(0),
-            other_links: fields.text("other_links").and_then(|count| count.parse().ok()).unwrap_or(0),
-            changed_at: changed_at.and_then(|time| time.parse().ok()),
-            me: (me("me_uid"), me("me_gid")),
-        })
+        facts.read(request)
     }
 
     /// The addition to `path` in a title: ` through the symlink to /run/app`.
@@ -136,15 +144,36 @@ impl PathState {
             _ => (&self.kind, &self.access),
         }
     }
-}
 
-fn read_access(fields: &FactFields, prefix: &str) -> PathAccess {
-    let text = |name: &str| fields.text(&format!("{prefix}{name}"));
-    PathAccess {
-        mode: text("mode").and_then(|mode| u32::from_str_radix(&mode, 8).ok()),
-        uid: text("uid"),
-        gid: text("gid"),
-        owner: text("owner"),
-        group: text("group"),
+    /// True if the path does not exist, with symlinks followed.
+    pub fn is_missing(&self) -> bool {
+        *self.follow_links().0 == PathType::Missing
+    }
+
+    pub fn simulate_removal(&mut self) {
+        *self = PathState { me: self.me.clone(), ..PathState::default() };
+    }
+
+    /// Sets the type after following all symlinks, and returns the access there.
+    pub fn simulate_type(&mut self, kind: PathType) -> &mut PathAccess {
+        if self.kind != PathType::Link {
+            self.kind = kind;
+            return &mut self.access;
+        }
+
+        let (target_kind, target_access) = self.to.get_or_insert_default();
+        *target_kind = kind;
+        target_access
+    }
+
+    /// Sets size, digest and, if it can be shown, the content.
+    pub fn simulate_content(&mut self, content: &FileContent) {
+        self.size = content.size();
+        self.sha256 = Some(content.sha256());
+        self.other_links = 0;
+        self.content = match content {
+            FileContent::Bytes(bytes) => Some(bytes.to_vec()),
+            FileContent::File { .. } | FileContent::Download(_) => None,
+        };
     }
 }

@@ -1,6 +1,6 @@
 //! Checks whether the desired state of a path can be reached, and explains why not.
 
-use super::{ContentDetail, PathState, PathType, parent_folder, request_path};
+use super::{PathState, PathType, parent_folder, request_parent};
 use crate::resource::files::file_access::is_access_path;
 use crate::resource::{
     ChangeNote, CommandGuard, Effect, Facts, NodeState, OperationAction, OperationVerb, PlannedEffects, ReplacedFile,
@@ -18,22 +18,22 @@ pub fn add_place(resource: &dyn Resource, problem: Problem) -> Problem {
 
 /// A fact is unknown, so no decision is possible.
 pub fn unknown_state_problem(resource: &dyn Resource, words: &str) -> Problem {
-    add_place(resource, Problem::new(format!("{} `{}`: its state is unknown", resource.kind(), resource.name())))
-        .note(format!("the node reported: {words}"))
+    resource.problem("its state is unknown").note(format!("the node reported: {words}"))
 }
 
 /// The path has another type. suil never removes it to make room.
-pub fn wrong_type_problem(resource: &dyn Resource, here: &PathType, there: &PathType) -> Problem {
-    let what = match here {
-        PathType::Link => format!("is a symlink to {}", there.noun()),
-        here => format!("is {}", here.noun()),
+pub fn wrong_type_problem(resource: &dyn Resource, own_type: &PathType, followed_type: &PathType) -> Problem {
+    let found = match own_type {
+        PathType::Link => format!("a symlink to {}", followed_type.noun()),
+        other => other.noun(),
     };
     let wanted = if resource.kind() == "download" { "file" } else { resource.kind() };
-    let help = match there {
+    let help = match followed_type {
         PathType::Directory if wanted == "file" => "add the name of the file to the path, or declare a `directory`",
         _ => "suil does not replace a path of another type: move it away on the node, or use another path",
     };
-    add_place(resource, Problem::new(format!("{} `{}`: the path {what}", resource.kind(), resource.name())))
+    resource
+        .problem(&format!("the path is {found}"))
         .expected(format!("expected a {wanted}, or nothing at this path"))
         .help(help)
 }
@@ -42,8 +42,7 @@ pub fn wrong_type_problem(resource: &dyn Resource, here: &PathType, there: &Path
 /// Another user can change the symlink at the path, and its target belongs to a third user.
 pub fn reject_stray_link(resource: &dyn Resource, found: &PathState) -> Result<(), Problem> {
     let Some(why) = &found.stray else { return Ok(()) };
-    Err(add_place(resource, Problem::new(format!("{} `{}`: {why}", resource.kind(), resource.name())))
-        .help("remove the symlink on the node, or use the path that it points to"))
+    Err(resource.problem(why).help("remove the symlink on the node, or use the path that it points to"))
 }
 
 /// The path that a write to `path` changes, with all symlinks followed.
@@ -55,8 +54,7 @@ pub fn resolve_links<'a>(resource: &dyn Resource, path: &'a str, found: &'a Path
         (_, Some(real)) => Ok(real),
         (PathType::Link, None) => {
             let target = found.target.as_deref().unwrap_or_default();
-            let what = format!("{} `{}`: the path is a broken symlink", resource.kind(), resource.name());
-            Err(add_place(resource, Problem::new(what)).note(format!("it points to `{target}`")))
+            Err(resource.problem("the path is a broken symlink").note(format!("it points to `{target}`")))
         }
         _ => Ok(path),
     }
@@ -74,9 +72,9 @@ pub fn check_parent(
     effects: &PlannedEffects,
 ) -> Result<Option<ChangeNote>, Problem> {
     let folder = parent_folder(path);
-    let found = PathState::read(facts, &request_path(folder, ContentDetail::Nothing))
-        .map_err(|words| unknown_state_problem(resource, &words))?;
+    let found: PathState = facts.require(resource, &request_parent(path))?;
     reject_stray_link(resource, &found)?;
+
     let expect_from = |source: &str| Ok(Some(ChangeNote::Precondition(format!("{folder} must come with {source}"))));
     match found.follow_links().0 {
         PathType::Directory => Ok(None),
@@ -84,17 +82,16 @@ pub fn check_parent(
         PathType::Missing if effects.is_filled(folder) => expect_from("an earlier operation"),
         PathType::Missing if effects.any_package() => expect_from("a package"),
         PathType::Missing => {
-            let what = format!("{} `{}`: `{folder}` does not exist", resource.kind(), resource.name());
             let owner = resource.declaration().attributes.get("owner").and_then(|owner| owner.as_str());
             let owner = owner.filter(|owner| folder.starts_with(&format!("/home/{owner}/")));
             let attributes = owner.map(|owner| format!(": {{owner: {owner}}}")).unwrap_or_default();
-            Err(add_place(resource, Problem::new(what))
+            Err(resource
+                .problem(&format!("`{folder}` does not exist"))
                 .help(format!("declare `directory {folder}{attributes}` before it")))
         }
-        other => {
-            let what = format!("{} `{}`: `{folder}` is {}", resource.kind(), resource.name(), other.noun());
-            Err(add_place(resource, Problem::new(what)).expected("expected a directory at this path"))
-        }
+        other => Err(resource
+            .problem(&format!("`{folder}` is {}", other.noun()))
+            .expected("expected a directory at this path")),
     }
 }
 
@@ -155,7 +152,7 @@ pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> 
     ResourceChange {
         verb: OperationVerb::Remove,
         title: format!("remove {path}{through}"),
-        diff: ResourceDiff::default().attribute("ensure", Some(found.kind.noun()), Some("absent".to_owned())),
+        diff: ResourceDiff::of("ensure", Some(&found.kind.noun()), Some("absent")),
         action: OperationAction::script(command.to_script(path)),
         replaces: (found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found)).into_iter().collect(),
         undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },

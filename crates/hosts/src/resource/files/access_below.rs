@@ -1,0 +1,99 @@
+//! `recursive` of `directory`: the owner, group and mode of everything below a folder.
+
+use super::file::format_attribute_names;
+use super::file_access::{DesiredAccess, contains_access_path};
+use super::folder_content::PathList;
+use crate::resource::*;
+use suil_base::core::shell;
+
+/// The wanted access of everything below a folder.
+#[derive(Debug)]
+pub struct AccessBelow {
+    pub folder: String,
+    pub access: DesiredAccess,
+}
+
+struct AccessBelowFact {
+    /// An account or a program that the node does not have yet. Then no paths are listed.
+    missing: Option<String>,
+    differing: PathList,
+    /// A line for each of these paths, which begins with its type and mode in hexadecimal.
+    modes: Option<String>,
+}
+
+impl Fields for AccessBelowFact {
+    fn read(reader: &mut FieldReader<'_>) -> AccessBelowFact {
+        let missing: Option<String> = reader.read("missing");
+        let differing = if missing.is_some() { PathList::default() } else { Fields::read(reader) };
+        AccessBelowFact { missing, differing, modes: reader.read("modes") }
+    }
+
+    fn write(&self, fields: &mut FactFields) {
+        fields.write("missing", &self.missing);
+        fields.write("modes", &self.modes);
+        self.differing.write(fields);
+    }
+}
+
+impl AccessBelow {
+    pub fn request(&self) -> FactRequest {
+        let mode = self.access.mode.map(path::format_mode);
+        let [owner, group, mode] =
+            [&self.access.owner, &self.access.group, &mode].map(|part| part.as_deref().unwrap_or("-"));
+        FactRequest::typed::<AccessBelowFact>("access_below", [self.folder.as_str(), owner, group, mode])
+    }
+
+    pub fn compare(
+        &self,
+        resource: &dyn Resource,
+        facts: &Facts,
+        force: bool,
+    ) -> Result<Option<ResourceChange>, Problem> {
+        let fact: AccessBelowFact = facts.require(resource, &self.request())?;
+        let (folder, count) = (&self.folder, fact.differing.count);
+        if count == 0 && fact.missing.is_none() && !force {
+            return Ok(None);
+        }
+
+        let mut attributes = fact.differing.to_attributes(folder, None, None);
+        for listed in &mut attributes {
+            let mode = self.choose_mode(&fact, &listed.name).or(self.access.mode).map(path::format_mode);
+            let values = [self.access.owner.as_deref(), self.access.group.as_deref(), mode.as_deref()];
+            listed.after = Some(Vec::from_iter(values.into_iter().flatten()).join(" "));
+        }
+
+        let paths = match count {
+            _ if fact.missing.is_some() => "everything".to_owned(),
+            1 => "1 path".to_owned(),
+            _ => format!("{count} paths"),
+        };
+        let script = format!("set_access_below {} {}\n", shell::quote(folder), self.access.format_given());
+        Ok(Some(ResourceChange {
+            title: format!("set {} of {paths} in {folder}", format_attribute_names(&self.access.given())),
+            diff: ResourceDiff { attributes, text: None },
+            action: OperationAction::script(script),
+            // The node finds the paths, and saves their access.
+            undo: Undo {
+                limit: (count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned())),
+                ..Undo::needless()
+            },
+            judged_then: fact.missing.map(|name| ChangeNote::Advice(format!("`{name}` does not exist yet"))),
+            guards_access: contains_access_path(folder),
+            ..ResourceChange::default()
+        }))
+    }
+
+    /// The mode that a listed path gets. A file gets no special bits, and execute bits only if it has one already.
+    fn choose_mode(&self, fact: &AccessBelowFact, path: &str) -> Option<u32> {
+        const FOLDER: u32 = 0o40000;
+        let ending = format!(" .{}", path.strip_prefix(&self.folder)?);
+        let mut lines = fact.modes.as_ref()?.lines();
+
+        let kept_bits = match lines.find_map(|line| u32::from_str_radix(line.strip_suffix(&ending)?, 16).ok())? {
+            found if found & FOLDER != 0 => 0o7777,
+            found if found & 0o111 != 0 => 0o777,
+            _ => 0o666,
+        };
+        Some(self.access.mode? & kept_bits)
+    }
+}
