@@ -24,11 +24,10 @@ local_group() {
 # the home folder is missing; keep_home=yes: only the account changes. late_shell=yes: a later operation installs the
 # shell. unlock=yes: a failed removal has locked the account. expires, password_days: limits in days. ssh_key=yes: makes a key.
 user_set() {
-    user_name=$1
+    local user_name="$1" user_has=' ' user_pair user_is_there
+    local user_uid='' user_group='' user_groups='' user_only=no user_comment='' user_home='' user_shell='' user_system=no user_create=yes
+    local user_make_home=no user_keep_home=no user_late_shell=no user_locked=no user_expires='' user_days='' user_key=no user_not=''
     shift
-    user_uid='' user_group='' user_groups='' user_only=no user_comment='' user_home='' user_shell='' user_system=no user_create=yes
-    user_make_home=no user_keep_home=no user_late_shell=no user_locked=no user_expires='' user_days='' user_key=no user_not=''
-    user_has=' '
     for user_pair in "$@"; do
         user_has="$user_has${user_pair%%=*} "
         # shellcheck disable=SC2034 # some are for accounts/home.sh

@@ -2,9 +2,9 @@
 # (common/base.sh sets lib_newline, and facts/unfinished.sh sets command_note.)
 # The guards of a command, `creates`, `unless` and `only_if`: they run for the plan, and again right before the command.
 
-# no_longer_needed WHY: ends the operation, which has changed nothing. suil recognises this by the line and the status.
+# no_longer_needed WHY: ends the operation, which has changed nothing.
 no_longer_needed() {
-    printf 'no longer needed: %s\n' "$1"
+    suil_answer no_longer_needed "text=$1"
     exit 113
 }
 

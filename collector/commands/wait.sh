@@ -66,14 +66,15 @@ responds() {
     [ "$respond_status" = "$2" ] || refuse "the URL returns status ${respond_status:-none}"
 }
 
-# boot_mark: prints a line that is different after each start of the machine. A container may have the boot_id of its host.
+# boot_mark: answers with a mark that is different after each start of the machine. A container may have the boot_id of its host.
 boot_mark() {
+    local mark_id mark_line
     read -r mark_id </proc/sys/kernel/random/boot_id
     read -r mark_line </proc/1/stat
     # shellcheck disable=SC2086 # the fields are numbers and one letter
     set -- ${mark_line##*) }
     shift 19
-    printf 'boot %s %s\n' "$mark_id" "$1"
+    suil_answer boot "mark=$mark_id $1"
 }
 
 # restart_machine: begins the restart. The session ends with the machine.

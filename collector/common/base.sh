@@ -21,6 +21,13 @@ fail() {
     exit 1
 }
 
+# suil_answer WHAT [NAME=VALUE…]: tells suil one of the things in `ScriptAnswer`, as a record of common/facts.sh.
+suil_answer() {
+    printf '>answer\0answer=%s\0' "$1"
+    shift
+    printf '%s\0' "$@" .
+}
+
 # sync_files PATH…: waits until these files are on the disk. The `sync` of uutils would wait for all disks and shares instead, and
 # Ubuntu keeps GNU's beside it.
 sync_files() {

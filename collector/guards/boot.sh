@@ -21,31 +21,32 @@ boot_record() {
 	} >"$boot_passed"
 }
 
-# boot_check USER: prints why no login would work. The user of this session may be refused if USER is not.
+# boot_check USER: answers why no login would work. The user of this session may be refused if USER is not.
 boot_check() {
+	local boot_user
 	if grep -qsx unit "$boot_passed" && ! boot_starts_sshd; then
-		printf '%s\n' "no enabled unit would start the SSH server on port $boot_port at the next boot"
+		suil_answer locked_out "text=no enabled unit would start the SSH server on port $boot_port at the next boot"
 		return
 	fi
 	if grep -qsx link "$boot_passed" && ! boot_configures_link && [ -n "$boot_link" ]; then
-		printf '%s\n' "\`$boot_link\` would not get its address at the next boot, and suil connects through this interface"
+		suil_answer locked_out "text=\`$boot_link\` would not get its address at the next boot, and suil connects through this interface"
 		return
 	fi
 	for boot_user in "$1" "$suil_login"; do
 		id -u "$boot_user" >/dev/null || continue
 		! boot_admits "$boot_user" || return 0
 		if [ -n "$boot_option" ] && grep -qsxF "user $boot_user" "$boot_passed"; then
-			printf '%s\n' "after its next start, sshd would refuse \`$boot_user\` on port $boot_port because of $boot_option"
+			suil_answer locked_out "text=after its next start, sshd would refuse \`$boot_user\` on port $boot_port because of $boot_option"
 			return
 		fi
 	done
 }
 
-# boot_choose_login USER: if USER exists and sshd would refuse the user of this session, prints `usual`, or `neither`
-# if it would refuse USER too.
+# boot_choose_login USER: if USER exists and sshd would refuse the user of this session, answers whether it
+# admits USER.
 boot_choose_login() {
 	[ -n "$boot_port" ] && boot_is_below_sshd && id -u "$1" >/dev/null && boot_refuses "$suil_login" || return 0
-	if boot_refuses "$1"; then echo neither; else echo usual; fi
+	if boot_refuses "$1"; then suil_answer admits_nobody; else suil_answer admits_usual_user; fi
 }
 
 # boot_refuses USER: true if it is certain that the files of sshd keep USER out.

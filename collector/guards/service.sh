@@ -271,16 +271,15 @@ suil_is_restarted_with_other() {
 	case $service_shown in *"${lib_newline}Job="[1-9]*) ;; *) [ "$suil_from" != "$suil_entered" ] && service_is_active ;; esac
 }
 
-# suil_take_back ID…: rolls these operations back, and watches the services that have read the earlier files again. Prints what
-# journal_roll_back prints.
+# suil_take_back ID…: rolls these operations back, and watches the services that have read the earlier files again. Answers as
+# journal_take_back does.
 suil_take_back() (
 	set +eu
-	suil_words=$(journal_roll_back "$@")
+	journal_take_back "$@"
 	suil_bad=$?
-	printf '%s\n' "$suil_words"
 	for suil_step; do rm -f -- "$suil_folder/service-$suil_step-steps"; done
 	set --
-	for suil_unit in $(printf '%s\n' "$suil_words" | sed -n 's/^told //p'); do
+	for suil_unit in $(printf '%s\n' "$journal_words" | sed -n 's/^told //p'); do
 		{ suil_watch_again "$suil_unit" || refuse "$suil_unit also fails with its previous configuration"; } 2>"$suil_folder/again-$suil_unit" &
 		set -- "$@" "$! $suil_unit"
 	done

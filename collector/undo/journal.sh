@@ -162,7 +162,7 @@ journal_make_folder() {
     fi
 }
 
-# journal_close [unchanged]: records what the run has left, and removes old runs. Prints `full` if the run could not be kept.
+# journal_close [unchanged]: records what the run has left, and removes old runs. Answers `journal_full` if the run could not be kept.
 journal_close() (
     set +eu
     [ -n "$journal_kept" ] && [ ! -e "$journal_own/closed" ] || exit 0
@@ -171,7 +171,7 @@ journal_close() (
         journal_describe "$journal_kept" after >|"$journal_kept/after-paths" 3>|"$journal_kept/after-states" &&
             journal_seal "$journal_kept" || journal_give_up
     fi
-    [ -n "$1" ] || journal_is_kept || echo full
+    [ -n "$1" ] || journal_is_kept || suil_answer journal_full
     if [ -n "$1" ]; then
         journal_is_kept || rm -f -- "$journal_top/.marker-${journal_kept##*/}"-*
         journal_mark reverted

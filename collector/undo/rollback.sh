@@ -28,6 +28,18 @@ END
     exit "$journal_status"
 )
 
+# journal_take_back ID…: the same for suil, which gets these lines as answers. Sets journal_words to them.
+journal_take_back() {
+    local journal_result=0 journal_answer journal_unit
+    journal_words=$(journal_roll_back "$@") || journal_result=$?
+    while read -r journal_answer journal_unit; do
+        case $journal_answer in restored | stopped | told) suil_answer "$journal_answer" "unit=$journal_unit" ;; esac
+    done <<END
+$journal_words
+END
+    return "$journal_result"
+}
+
 # journal_select FOLDER ID…: prints the records of these operations. Of a state, only the earliest record is needed.
 journal_select() {
     [ -f "$1/log" ] || return 0

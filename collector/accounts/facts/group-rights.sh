@@ -7,9 +7,10 @@ skip_silent_dns() {
     timeout 2 getent ahosts "$(uname -n)" >/dev/null 2>&1 || [ $? != 124 ] || export RES_OPTIONS=attempts:0
 }
 
-# print_group_rights NAME: prints `NAME REASON` if that group gives root, or any rule of sudo. The package of a program such as
+# report_group_rights NAME: answers if that group gives root, or any rule of sudo. The package of a program such as
 # Docker takes over an existing group, so that name is dangerous before the installation too.
-print_group_rights() {
+report_group_rights() {
+    local rights_gid rights_reason rights_rule
     rights_gid=$(awk -F: -v name="$1" '$1 == name { print $3; exit }' /etc/group)
 
     case $1:$rights_gid in
@@ -25,7 +26,7 @@ print_group_rights() {
         rights_rule=$(ask_sudo_about_group "$1" "$rights_gid") || rights_rule=$(find_sudo_rule_of_group "$1")
         rights_reason=${rights_rule:+"sudo allows its members \`$rights_rule\`"}
     fi
-    [ -z "$rights_reason" ] || printf '%s %s\n' "$1" "$rights_reason"
+    [ -z "$rights_reason" ] || suil_answer group_rights "group=$1" "text=$rights_reason"
 }
 
 # ask_sudo_about_group NAME GID: prints the first rule that a user gains with this group. sudo answers only for users who exist, so

@@ -17,12 +17,13 @@ facts_owned_data() {
     done
 }
 
-# print_inherited_files NAME UID HOME: prints `NAME PATH` for the data that a new user with this number would get. The home of its present
+# report_inherited_files NAME UID HOME: answers with the data that a new user with this number would get. The home of its present
 # owner does not count, since that follows its user to a new number.
-print_inherited_files() {
+report_inherited_files() {
+    local home owned_home
     home=/home owned_home=$(awk -F : -v uid="$2" '$3 == uid { print $6; exit }' /etc/passwd)
     list_owned_data -user "$2" | while IFS= read -r owned_path; do
-        case ${owned_path#.}/ in "$3"/* | "${owned_home:-$3}"/*) ;; *) printf '%s %s\n' "$1" "${owned_path#.}" ;; esac
+        case ${owned_path#.}/ in "$3"/* | "${owned_home:-$3}"/*) ;; *) suil_answer inherited_file "user=$1" "text=${owned_path#.}" ;; esac
     done
 }
 

@@ -185,7 +185,8 @@ impl AttributeField<'_> {
                 "expected a doc comment for users that ends with a full stop",
             ));
         };
-        Ok(first.to_lowercase() + rest)
+        let is_acronym = rest.starts_with(char::is_uppercase);
+        Ok(if is_acronym { first.to_owned() } else { first.to_lowercase() } + rest)
     }
 
     /// `<T as AttributeValue>` for a field of the type `T` or `Option<T>`.

@@ -28,6 +28,7 @@ systemctl() {
 service_clock() { echo @0; }
 service_journal() { echo 'cannot bind port'; }
 sleep() { :; }
+suil_answer() { echo "$1" ${2#unit=}; }
 need() { case $1 in systemctl | nginx) ;; *) return 1 ;; esac; }
 exec 7>&1
 journal_open web-1
@@ -73,7 +74,7 @@ keep_for_undo "$R/a"; echo two >"$R/a"
 journal_step=2; keep_for_undo "$R/large"
 suil_take_back 2 1 || echo "$?"; cat "$R/a""#;
         let (out, said) = guarded(&shell, root.path(), text);
-        assert_eq!(out, "\n1\none\n", "{}", shell.name);
+        assert_eq!(out, "1\none\n", "{}", shell.name);
         assert!(said.contains("/large was not restored: it was larger than 10 MiB\n"), "{}: {said}", shell.name);
     }
 }

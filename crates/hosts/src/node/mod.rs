@@ -29,6 +29,7 @@ pub use session::journal_session::JournalLimits;
 pub use session::node_facts::{CollectorJob, NodeFacts};
 pub use session::node_lock::NodeLock;
 pub use session::node_session::{NodeSession, ScriptOutput};
+pub use session::script_answer::ScriptAnswer;
 pub use session::session_context::{SessionContext, SessionLog, SessionTimeouts, SudoPassword};
 pub use session::session_pool::{ClosedSession, OPEN_NODES, ParkedSession, SessionPlace, SessionPool};
 pub use session::session_steps::{SentSteps, SessionStep};

@@ -50,7 +50,7 @@ pub use crate::resource::{
     FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
     REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId,
     Revocation, SavedLayerPlan, ScriptTurn, ServiceGuard, ServiceReadiness, ServiceStep, TriggerAction, Undo,
-    UndoLimit, is_access_unit, node_memory, removal, secret_content, to_user_id,
+    UndoLimit, UserAttributes, find_user_attributes, is_access_unit, node_memory, removal, secret_content, to_user_id,
 };
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};

@@ -175,11 +175,6 @@ impl CommandGuard {
 
     /// A part of the node's message if a guard gave no answer.
     pub const NOT_RUN: &str = "so the command was not run";
-
-    /// Returns why the command did not run, if `questions` ended the operation with this status and stdout.
-    pub fn read_refusal(status: i32, stdout: &str) -> Option<&str> {
-        stdout.trim_end().strip_prefix("no longer needed: ").filter(|_| status == 113)
-    }
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use std::hash::{Hash, Hasher};
 use suil_base::core::{OrderBy, Problem};
 
-pub use super::fact_protocol::{build_request_script, parse_facts};
+pub use super::fact_protocol::{build_request_script, parse_facts, take_answer_records};
 
 /// A request to a node: `path /etc/motd <sha256>`, `package nginx`, … Functions in `collector/` answer
 /// it: one function for each kind, which gets all requests of that kind together.

@@ -7,7 +7,8 @@
 //! >ID  name=value  name:base64  name#hexadecimal  .
 //! ```
 //!
-//! A token `error=message` makes the answer unknown. Text between records is not part of an answer.
+//! A token `error=message` makes the answer unknown. Text between records is not part of an answer. Other scripts answer among their
+//! output, with `answer` in place of the ID.
 
 use super::test_fact::TEST;
 use super::{FactAnswer, FactFields, FactRequest, Facts};
@@ -111,6 +112,34 @@ fn check_fields(kind: &str, answer: FactAnswer) -> FactAnswer {
         Some(words) if !words.is_empty() => FactAnswer::Unknown(format!("the answer lacks `{}`", words.join("`, `"))),
         _ => answer,
     }
+}
+
+/// Removes the records of `suil_answer` from the output of a script, and returns those that are whole.
+pub fn take_answer_records(output: &mut Vec<u8>) -> Vec<FactFields> {
+    const START: &[u8] = b">answer\0";
+    const END: &[u8] = b"\0.\0";
+
+    let (mut records, mut text, mut rest) = (Vec::new(), Vec::new(), output.as_slice());
+    while let Some((before, record)) = split_bytes(rest, START)
+        && let Some((tokens, after)) = split_bytes(record, END)
+    {
+        let mut fields = FactFields::default();
+        if tokens.split(|byte| *byte == 0).all(|token| parse_field(&mut fields, token).is_ok()) {
+            records.push(fields);
+        }
+        text.extend_from_slice(before);
+        rest = after;
+    }
+
+    if rest.len() < output.len() {
+        *output = [&text, rest].concat();
+    }
+    records
+}
+
+fn split_bytes<'a>(bytes: &'a [u8], separator: &[u8]) -> Option<(&'a [u8], &'a [u8])> {
+    let (before, rest) = bytes.split_at(memchr::memmem::find(bytes, separator)?);
+    Some((before, rest.strip_prefix(separator)?))
 }
 
 /// The start of the message about a missing answer.
@@ -323,6 +352,13 @@ mod tests {
         let facts = parse_facts(&[ask("thing", "t"), ask("thing", "u")], output);
         assert_eq!(facts.known_fields(&ask("thing", "t")), Ok(&FactFields::from_pairs([("a", "1")])));
         assert_eq!(facts.known_fields(&ask("thing", "u")), Ok(&FactFields::from_pairs([("a", "2")])));
+    }
+
+    #[test]
+    fn answers_are_taken_out_of_the_output_of_a_script() {
+        let mut output = b"one\n>answer\0answer=a\0text=x\n.\0.\0two>answer\0!\0.\0\0>answer\0answer=cut".to_vec();
+        assert_eq!(take_answer_records(&mut output), [FactFields::from_pairs([("answer", "a"), ("text", "x\n.")])]);
+        assert_eq!(output, b"one\ntwo\0>answer\0answer=cut");
     }
 
     proptest::proptest! {

@@ -51,7 +51,8 @@ pub mod yaml_wording;
 
 pub use absent_facts::add_absent_facts;
 pub use accounts::authorized_key::parse_public_key;
-pub use accounts::user::to_user_id;
+pub use accounts::user::{find_user_attributes, to_user_id};
+pub use accounts::user_attributes::UserAttributes;
 pub use accounts::user_change::to_membership_id;
 pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};
 pub use attribute_traits::{AttributeValue, Attributes, PlainAttribute, Wanted, WantedValue, to_digest};

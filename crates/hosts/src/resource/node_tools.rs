@@ -1,14 +1,18 @@
 //! The programs that resources need on a node. The plan names a missing one, so that no run fails half way.
 
-use super::files::path::add_place;
-use super::{FactRequest, Facts, PlannedEffects, Resource};
+use super::{FactRequest, Facts, Fields, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
 /// The program that writes the node's list.
 pub const LIST_TOOL: &str = "awk";
 
+#[derive(Fields)]
+struct ToolFact {
+    found: Option<bool>,
+}
+
 pub fn request_tool(name: &str) -> FactRequest {
-    FactRequest::new("tool", [name])
+    FactRequest::typed::<ToolFact>("tool", [name])
 }
 
 /// The requests for the programs of a resource.
@@ -18,7 +22,7 @@ pub fn request_tools(resource: &dyn Resource) -> impl Iterator<Item = FactReques
 
 /// True if the node has said that it lacks the program. Tests of modules do not ask.
 pub fn lacks_tool(facts: &Facts, name: &str) -> bool {
-    facts.known_fields(&request_tool(name)).is_ok_and(|fields| fields.bytes("found") == Some(b"no"))
+    facts.read(&request_tool(name)).is_ok_and(|tool: ToolFact| tool.found == Some(false))
 }
 
 /// Checks the programs of a resource that changes. Returns a note if a package of the plan must bring one.
@@ -38,6 +42,7 @@ pub fn check_tools(
     if effects.any_package() {
         return Ok(Some(format!("the node has no {names} yet; an earlier package must bring it")));
     }
-    let what = format!("{} `{}`: the node has no {names}", resource.kind(), resource.name());
-    Err(add_place(resource, Problem::new(what)).help("declare the package with that program before this resource"))
+    Err(resource
+        .problem(&format!("the node has no {names}"))
+        .help("declare the package with that program before this resource"))
 }

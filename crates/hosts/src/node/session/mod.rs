@@ -12,6 +12,7 @@ pub mod node_lock;
 pub(super) mod node_session;
 mod read_response;
 mod response_parser;
+pub(super) mod script_answer;
 mod script_pieces;
 pub(super) mod session_context;
 pub mod session_pool;

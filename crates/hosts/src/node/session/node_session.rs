@@ -2,6 +2,7 @@
 
 use super::channel::SessionChannel;
 use super::login::{build_connector, resolve_target, start_session};
+use super::script_answer::ScriptAnswer;
 use super::session_program::SentCode;
 use super::session_program::{self, SessionNonces};
 use super::session_response::SessionResponse;
@@ -50,8 +51,23 @@ pub struct ScriptOutput {
     /// Masked, as is the text on stderr.
     pub stdout: String,
     pub stderr: String,
+    pub answers: Vec<ScriptAnswer>,
     /// The memory that is reserved for the text.
     pub(crate) memory: ResponseMemoryShare,
+}
+
+impl ScriptOutput {
+    pub fn has_answer(&self, answer: &ScriptAnswer) -> bool {
+        self.answers.contains(answer)
+    }
+
+    /// The reason if a guard has ended the operation because it is no longer needed.
+    pub fn find_guard_refusal(&self) -> Option<&str> {
+        self.answers.iter().find_map(|answer| match answer {
+            ScriptAnswer::NoLongerNeeded { text } if self.status != 0 => Some(text.as_str()),
+            _ => None,
+        })
+    }
 }
 
 /// From this size on, only the new pieces of a script are sent.
@@ -317,15 +333,17 @@ impl NodeSession {
         self.context.mask.apply(&String::from_utf8_lossy(bytes))
     }
 
-    pub(super) fn to_output(&self, raw: SessionResponse) -> ScriptOutput {
+    pub(super) fn to_output(&self, mut raw: SessionResponse) -> ScriptOutput {
         let status = raw.status.parse().unwrap_or(1);
+        let answers = ScriptAnswer::take_from(&mut raw.stdout, &self.context.mask);
+
         // A long answer is copied only if it may contain something to mask.
         let masked = |bytes: Vec<u8>| match String::from_utf8(bytes) {
             Ok(text) if self.context.mask.is_empty() => text,
             Ok(text) => self.context.mask.apply(&text),
             Err(error) => self.masked(error.as_bytes()),
         };
-        ScriptOutput { status, stdout: masked(raw.stdout), stderr: masked(raw.stderr), memory: raw.memory }
+        ScriptOutput { status, stdout: masked(raw.stdout), stderr: masked(raw.stderr), answers, memory: raw.memory }
     }
 
     /// If the last answer was not read to its end, the next one cannot be distinguished from it.

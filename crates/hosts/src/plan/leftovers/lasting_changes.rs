@@ -8,6 +8,7 @@ use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_fo
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
 use crate::resource::kinds::is_machine_setting;
+use crate::resource::node_memory::FileBeforeEdit;
 use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
@@ -106,9 +107,7 @@ impl LastingChanges {
     fn has_created(&self, path: &str, facts: &Facts) -> bool {
         let mut edits =
             self.edits.values().flatten().filter(|one| one.has_copy && one.id.find_edited_file() == Some(path));
-        edits.any(|edit| {
-            facts.known_fields(&edit.request_copy()).is_ok_and(|copy| copy.bytes("state") == Some(b"created"))
-        })
+        edits.any(|edit| facts.read(&edit.request_copy()) == Ok(FileBeforeEdit::Created))
     }
 }
 
@@ -259,6 +258,10 @@ impl Leftovers {
 
 /// `None` if the copy is lost, or if another version of suil has written the entry.
 fn build_reversal(edit: &RememberedEdit, removes_empty_file: bool, facts: &Facts) -> Option<RevertedEdit> {
-    let copy = facts.known_fields(&edit.request_copy()).ok().filter(|copy| copy.bytes("state") != Some(b"missing"))?;
-    RevertedEdit::new(edit.to_resource().ok()?, copy.bytes("content").unwrap_or_default(), removes_empty_file)
+    let content = match facts.read(&edit.request_copy()).ok()? {
+        FileBeforeEdit::Missing => return None,
+        FileBeforeEdit::Created => Vec::new(),
+        FileBeforeEdit::Present { content } => content,
+    };
+    RevertedEdit::new(edit.to_resource().ok()?, &content, removes_empty_file)
 }

@@ -1,7 +1,7 @@
 //! The runs in the journal of a node, and the markers of the runs that it lacks. `collector/undo/facts/journal.sh` lists them.
 
 use crate::resource::node_memory::{AppliedRun, NodeMemory, build_node_key, escape_word, unescape_word};
-use crate::resource::{FactRequest, Facts};
+use crate::resource::{FactRequest, Facts, Fields};
 use std::cmp::Reverse;
 use suil_base::core::OrderBy;
 
@@ -129,6 +129,12 @@ impl MarkerReason {
     }
 }
 
+#[derive(Fields)]
+struct JournalFact {
+    /// As `journal_list_runs` prints them.
+    runs: String,
+}
+
 impl JournalListing {
     pub const SCRIPT: &str = "journal_list_runs\n";
 
@@ -167,11 +173,11 @@ impl JournalListing {
 
     /// The request for the same list, with the other facts of a node.
     pub fn request(node: &str) -> FactRequest {
-        FactRequest::new("journal", [escape_word(node).as_str()])
+        FactRequest::typed::<JournalFact>("journal", [escape_word(node).as_str()])
     }
 
     pub fn read(node: &str, facts: &Facts) -> JournalListing {
-        let fields = facts.known_fields(&JournalListing::request(node)).ok();
-        JournalListing::parse(node, &fields.and_then(|fields| fields.text("runs")).unwrap_or_default())
+        let runs = facts.read(&JournalListing::request(node)).map(|journal: JournalFact| journal.runs);
+        JournalListing::parse(node, &runs.unwrap_or_default())
     }
 }

@@ -161,7 +161,7 @@ impl PartialUndo {
     pub fn build_redo_script(&self, performed: &BTreeSet<usize>) -> String {
         let ids: String = performed.iter().map(|id| format!(" {id}")).collect();
         let marks = self.runs.iter().map(|run| run.call("journal_mark_redone", &run.list_undone(&BTreeSet::new())));
-        format!("{}journal_roll_back{ids}\n", marks.collect::<String>())
+        format!("{}journal_take_back{ids}\n", marks.collect::<String>())
     }
 }
 

@@ -4,7 +4,7 @@ use super::{
     ListState, ManagedList, ManagedOrigin, MemoryEntry, NodeMemory, OtherNames, PendingTrigger, TriggersByModule,
     WorkspaceIdentity, build_node_key, escape_word, unescape_word,
 };
-use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, ResourceId};
+use crate::resource::{Choice, FactAnswer, FactRequest, Facts, Fields, ResourceId};
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
@@ -12,18 +12,47 @@ const LIST_FACT: &str = "managed";
 const TRIGGERS_FACT: &str = "owed";
 const UNPROVEN_FACT: &str = "unproven";
 
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+enum StoredFile {
+    Nothing,
+    Something,
+    /// The node has no place for it.
+    Nowhere,
+}
+
+#[derive(Fields)]
+struct ListFact {
+    state: StoredFile,
+    /// The lines of the node.
+    managed: Option<String>,
+    /// The lines that name the other nodes of the machine.
+    others: Option<String>,
+}
+
+#[derive(Fields)]
+struct TriggersFact {
+    state: StoredFile,
+    owed: Option<String>,
+}
+
+#[derive(Fields)]
+struct UnprovenFact {
+    /// JSON; empty without such runs.
+    runs: String,
+}
+
 /// The request for the list of the machine that the data calls `node`.
 pub fn request_managed_list(node: &str) -> FactRequest {
-    FactRequest::new(LIST_FACT, [escape_word(node).as_str()])
+    FactRequest::typed::<ListFact>(LIST_FACT, [escape_word(node).as_str()])
 }
 
 /// All names of a machine share its pending triggers.
 pub fn request_pending_triggers() -> FactRequest {
-    FactRequest::new(TRIGGERS_FACT, ["-"])
+    FactRequest::typed::<TriggersFact>(TRIGGERS_FACT, ["-"])
 }
 
 pub fn request_unproven_runs(node: &str) -> FactRequest {
-    FactRequest::new(UNPROVEN_FACT, [build_node_key(node).as_str()])
+    FactRequest::typed::<UnprovenFact>(UNPROVEN_FACT, [build_node_key(node).as_str()])
 }
 
 /// The memory that was read last. Many resources ask for it, and its list may have thousands of lines.
@@ -85,16 +114,15 @@ fn parse_memory(facts: &Facts) -> NodeMemory {
 /// The part of the memory that is in the list, or the reason why the node has no readable list.
 fn read_list(facts: &Facts) -> Result<NodeMemory, ListState> {
     let requests: Vec<&FactRequest> = list_answers(facts, LIST_FACT).map(|(request, _)| request).collect();
-    let answers: Result<Vec<&FactFields>, String> =
-        requests.iter().map(|request| facts.known_fields(request)).collect();
+    let answers: Result<Vec<ListFact>, String> = requests.iter().map(|request| facts.read(request)).collect();
     let answers = answers.map_err(ListState::Unreadable)?;
 
     let first = answers.first().ok_or_else(|| ListState::Unreadable("the list was never asked for".to_owned()))?;
-    if first.text("state").as_deref() == Some("nowhere") {
+    if first.state == StoredFile::Nowhere {
         return Err(ListState::Unstorable);
     }
 
-    let text: String = answers.iter().filter_map(|fields| fields.text("managed")).collect();
+    let text: String = answers.iter().filter_map(|answer| answer.managed.as_deref()).collect();
     let (mut list, mut broken_lines) = (ManagedList::default(), Vec::new());
     for line in text.lines() {
         match parse_list_line(line) {
@@ -106,7 +134,7 @@ fn read_list(facts: &Facts) -> Result<NodeMemory, ListState> {
     let own_names: Vec<&String> = requests.iter().flat_map(|request| &request.args).collect();
     let mut memory = NodeMemory::from_lines(list);
     memory.broken_lines = broken_lines;
-    memory.other_names = parse_other_names(&first.text("others").unwrap_or_default(), &own_names);
+    memory.other_names = parse_other_names(first.others.as_deref().unwrap_or_default(), &own_names);
     Ok(memory)
 }
 
@@ -138,14 +166,14 @@ fn parse_other_names(text: &str, own_names: &[&String]) -> OtherNames {
 
 /// Older versions of suil write no action, and read it as the end of the reason.
 fn read_pending_triggers(facts: &Facts) -> Result<Option<TriggersByModule>, String> {
-    let fields = facts.known_fields(&request_pending_triggers())?;
-    if fields.text("state").as_deref() == Some("nowhere") {
+    let TriggersFact { state, owed } = facts.read(&request_pending_triggers())?;
+    if state == StoredFile::Nowhere {
         return Ok(None);
     }
 
     // The file exists only while there are pending triggers.
-    let text = fields.text("owed").unwrap_or_default();
-    if text.is_empty() && fields.text("state").as_deref() == Some("something") {
+    let text = owed.unwrap_or_default();
+    if text.is_empty() && state == StoredFile::Something {
         return Err("the list of pending triggers has lost its content".to_owned());
     }
 
@@ -162,10 +190,10 @@ fn read_pending_triggers(facts: &Facts) -> Result<Option<TriggersByModule>, Stri
 
 fn read_unproven_runs(facts: &Facts) -> BTreeMap<String, Result<String, String>> {
     let mut records = BTreeMap::new();
-    for (request, answer) in list_answers(facts, UNPROVEN_FACT) {
-        let record = match answer {
-            FactAnswer::Known(fields) => fields.text("runs").filter(|json| !json.is_empty()).map(Ok),
-            FactAnswer::Unknown(reason) => Some(Err(reason.clone())),
+    for (request, _) in list_answers(facts, UNPROVEN_FACT) {
+        let record = match facts.read(request) {
+            Ok(UnprovenFact { runs }) => (!runs.is_empty()).then_some(Ok(runs)),
+            Err(reason) => Some(Err(reason)),
         };
         records.extend(request.args.first().cloned().zip(record));
     }

@@ -59,7 +59,7 @@ pub use node_hold::NodeHold;
 pub use node_makeup::NodeMakeup;
 pub use pending_trigger::{PendingCause, PendingTrigger, TriggersByModule};
 pub use public_lines::PublicLines;
-pub use remembered_edit::RememberedEdit;
+pub use remembered_edit::{FileBeforeEdit, RememberedEdit};
 pub use remembered_trigger::RememberedTrigger;
 pub use setup_command::SetupCommand;
 pub use stored_words::{build_node_key, escape_word, unescape_word};

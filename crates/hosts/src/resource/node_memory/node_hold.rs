@@ -1,6 +1,6 @@
 //! `suil hold`: a note on the machine that keeps applies and updates away. It has a file of its own, so no undo takes it back.
 
-use crate::resource::{FactAnswer, FactRequest, Facts};
+use crate::resource::{FactRequest, Facts, Fields};
 use chrono::DateTime;
 use serde::{Deserialize, Serialize};
 use suil_base::core::{clock, shell};
@@ -16,22 +16,28 @@ pub struct NodeHold {
     pub until: Option<String>,
 }
 
+#[derive(Fields)]
+struct HoldFact {
+    /// JSON; empty without a hold.
+    hold: String,
+}
+
 impl NodeHold {
     pub const LIFT_SCRIPT: &str = "hold_store ''\n";
 
     /// All names of a machine share its hold.
     pub fn request() -> FactRequest {
-        FactRequest::new("hold", ["-"])
+        FactRequest::typed::<HoldFact>("hold", ["-"])
     }
 
     /// Returns `None` if the node has no hold, or if that has ended. A hold that cannot be read still holds.
     pub fn read(facts: &Facts) -> Option<NodeHold> {
-        let parsed = match facts.answers.get(&NodeHold::request())? {
-            FactAnswer::Known(fields) => {
-                let json = fields.text("hold").filter(|json| !json.is_empty())?;
-                serde_json::from_str(&json).map_err(|_| "its record is damaged".to_owned())
-            }
-            FactAnswer::Unknown(reason) => Err(reason.clone()),
+        let request = NodeHold::request();
+        facts.get(&request)?;
+        let parsed = match facts.read(&request) {
+            Ok(HoldFact { hold }) if hold.is_empty() => return None,
+            Ok(HoldFact { hold }) => serde_json::from_str(&hold).map_err(|_| "its record is damaged".to_owned()),
+            Err(reason) => Err(reason),
         };
 
         let hold = parsed.unwrap_or_else(|reason| NodeHold { by: "someone".to_owned(), reason, ..NodeHold::default() });

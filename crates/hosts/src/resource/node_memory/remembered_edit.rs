@@ -1,7 +1,7 @@
 //! An edit of a file that the data has declared.
 
 use super::{JsonEntry, build_node_key};
-use crate::resource::{BuiltResource, FactRequest, FileContent, Resource, ResourceId, build_resource};
+use crate::resource::{BuiltResource, FactRequest, Fields, FileContent, Resource, ResourceId, build_resource};
 use serde::{Deserialize, Serialize};
 use suil_base::core::{PlainValue, Problem};
 
@@ -68,6 +68,19 @@ impl RememberedEdit {
 
     pub fn request_copy(&self) -> FactRequest {
         let [name, _] = self.name_copy();
-        FactRequest::new("before_edit", [name.as_str()])
+        FactRequest::typed::<FileBeforeEdit>("before_edit", [name.as_str()])
     }
+}
+
+/// The copy that a node has kept.
+#[derive(PartialEq, Eq, Fields)]
+pub enum FileBeforeEdit {
+    /// The copy is lost.
+    #[field(state = "missing")]
+    Missing,
+    /// The edit has created the file.
+    #[field(state = "created")]
+    Created,
+    #[field(state = "present")]
+    Present { content: Vec<u8> },
 }

@@ -1,6 +1,6 @@
 //! Asks a node the questions that its plan has raised.
 
-use crate::node::{NodeFailure, NodeSession};
+use crate::node::{NodeFailure, NodeSession, ScriptAnswer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -16,13 +16,17 @@ pub(crate) async fn ask_obstacles(
         return Ok(answers);
     }
 
-    let questions: String = scripts.iter().map(|script| format!("{script} || :\necho\n")).collect();
+    let ask = |(number, script)| format!("suil_answer obstacle number={number} \"text=$({script})\"\n");
+    let questions: String = scripts.iter().enumerate().map(ask).collect();
     let output = session.run("looking for obstacles", &questions, LIMIT).await?;
 
-    let mut lines = output.stdout.lines();
-    for script in scripts {
-        for line in lines.by_ref().take_while(|line| !line.is_empty()) {
-            answers.entry(script.clone()).or_default().push(line.to_owned());
+    let scripts = BTreeMap::from_iter((0..).zip(scripts));
+    for answer in output.answers {
+        if let ScriptAnswer::Obstacle { number, text } = answer
+            && let Some(script) = scripts.get(&number)
+            && !text.is_empty()
+        {
+            answers.insert(script.clone(), text);
         }
     }
     Ok(answers)

@@ -1,8 +1,10 @@
 //! Asks a node what its new users would get from the groups that only share their names, and from their numbers.
 
-use crate::node::{NodeFailure, NodeSession};
+use crate::node::{NodeFailure, NodeSession, ScriptAnswer};
 use crate::plan::review::evidence::AccidentalGroup;
-use crate::plan::{DesiredState, NodePlan, Operation, Resource, is_below, to_user_id};
+use crate::plan::{
+    DesiredState, NodePlan, Operation, Resource, UserAttributes, find_user_attributes, is_below, to_user_id,
+};
 use std::collections::BTreeMap;
 use std::time::Duration;
 use suil_base::core::{PlainValue, shell};
@@ -18,13 +20,15 @@ pub(crate) async fn find_accidental_groups(
         return Ok(Vec::new());
     }
 
-    let questions: String = users.iter().map(|user| format!("print_group_rights {}\n", shell::quote(user))).collect();
+    let questions: String = users.iter().map(|user| format!("report_group_rights {}\n", shell::quote(user))).collect();
     let script = format!("skip_silent_dns\n{questions}");
     let output = session.run("asking sudo about the groups of new users", &script, LIMIT).await?;
 
-    let answers = output.stdout.lines().filter_map(|line| line.split_once(' '));
-    let answers = answers.filter(|(name, _)| users.contains(name));
-    Ok(answers.map(|(name, rights)| AccidentalGroup { name: name.to_owned(), rights: rights.to_owned() }).collect())
+    let to_group = |answer| match answer {
+        ScriptAnswer::GroupRights { group, text } => Some(AccidentalGroup { name: group, rights: text }),
+        _ => None,
+    };
+    Ok(output.answers.into_iter().filter_map(to_group).collect())
 }
 
 /// The paths that the `uid` of each new user owns already, except those that the data gives to that user.
@@ -38,11 +42,9 @@ pub(crate) async fn find_inherited_files(
 
     let mut script = String::new();
     for user in desired.resources().filter(|resource| !created.is_empty() && created.contains(&&resource.id())) {
-        let wanted = user.wanted();
-        let Some(uid) = wanted.get("uid").and_then(PlainValue::as_int) else { continue };
-        let home =
-            wanted.get("home").and_then(PlainValue::as_str).map_or(format!("/home/{}", user.name()), str::to_owned);
-        script += &(shell::join(["print_inherited_files", user.name(), &uid.to_string(), &home]) + "\n");
+        let Some(UserAttributes { uid: Some(uid), home, .. }) = find_user_attributes(&**user) else { continue };
+        let home = home.clone().unwrap_or_else(|| format!("/home/{}", user.name()));
+        script += &(shell::join(["report_inherited_files", user.name(), &uid.to_string(), &home]) + "\n");
     }
     if script.is_empty() {
         return Ok(BTreeMap::new());
@@ -50,9 +52,11 @@ pub(crate) async fn find_inherited_files(
     let output = session.run("looking for the files of new users", &script, LIMIT).await?;
 
     let mut files: BTreeMap<String, Vec<String>> = BTreeMap::new();
-    for (user, path) in output.stdout.lines().filter_map(|line| line.split_once(' ')) {
-        if !desired.resources().any(|resource| gives_path_to(&**resource, path, user)) {
-            files.entry(user.to_owned()).or_default().push(path.to_owned());
+    for answer in output.answers {
+        if let ScriptAnswer::InheritedFile { user, text: path } = answer
+            && !desired.resources().any(|resource| gives_path_to(&**resource, &path, &user))
+        {
+            files.entry(user).or_default().push(path);
         }
     }
     Ok(files)

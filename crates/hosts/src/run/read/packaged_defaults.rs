@@ -1,6 +1,6 @@
 //! Asks a node which of the files that a plan rewrites are still as their package has installed them.
 
-use crate::node::{NodeFailure, NodeSession};
+use crate::node::{NodeFailure, NodeSession, ScriptAnswer};
 use crate::plan::{NodePlan, Operation};
 use std::collections::HashSet;
 use std::time::Duration;
@@ -15,7 +15,8 @@ const MOST_FILES: usize = 50;
 /// Sets `replaces_packaged_default` of the operations.
 pub(crate) async fn mark_packaged_defaults(session: &mut NodeSession, plan: &mut NodePlan) -> Result<(), NodeFailure> {
     let ask = |operation: &Operation| {
-        Some(format!("! is_packaged_file {} || echo {}\n", shell::quote(find_rewritten_file(operation)?), operation.id))
+        let path = shell::quote(find_rewritten_file(operation)?);
+        Some(format!("! is_packaged_file {path} || suil_answer packaged_file operation={}\n", operation.id))
     };
     let script: String = plan.operations.iter().filter_map(ask).take(MOST_FILES).collect();
     if script.is_empty() {
@@ -24,7 +25,8 @@ pub(crate) async fn mark_packaged_defaults(session: &mut NodeSession, plan: &mut
 
     let output = session.run("looking for default files of packages", &script, LIMIT).await?;
     for operation in &mut plan.operations {
-        operation.replaces_packaged_default = output.stdout.lines().any(|line| line.parse() == Ok(operation.id));
+        operation.replaces_packaged_default =
+            output.has_answer(&ScriptAnswer::PackagedFile { operation: operation.id as u64 });
     }
     Ok(())
 }

@@ -1,5 +1,6 @@
 //! Ends the journal of a run, and keeps the journal of a node within its limits.
 
+use crate::node::ScriptAnswer;
 use crate::plan::node_memory::{MemoryUpdate, escape_word};
 use crate::plan::node_tools::{LIST_TOOL, lacks_tool};
 use crate::plan::undo::{JournalListing, explain_full_journal};
@@ -28,9 +29,9 @@ impl NodeRun<'_> {
     /// `unproven_script` replaces the record of the unproven runs.
     pub(crate) async fn close_journal(&mut self, unproven_script: &str) -> Result<(), Problem> {
         let mut script = managed_updates::build_closing_script(self) + MemoryUpdate::FLUSH;
-        script += "[ ! -s \"$suil_folder/managed\" ] || echo unlisted\n";
+        script += "[ ! -s \"$suil_folder/managed\" ] || suil_answer unlisted\n";
         if !unproven_script.is_empty() {
-            script += &format!("{{\n{unproven_script}}} || echo forgotten\n");
+            script += &format!("{{\n{unproven_script}}} || suil_answer forgotten\n");
         }
         if self.planned_node.session.has_journal() {
             let is_unchanged = self.state.ledger.list_in_force().is_empty();
@@ -41,18 +42,18 @@ impl NodeRun<'_> {
         let output =
             self.planned_node.session.run("writing to the disks", &script, self.runner.options.operation_limit).await?;
         let node = &self.plan.node;
-        if output.stdout.lines().any(|line| line == "full") {
+        if output.has_answer(&ScriptAnswer::JournalFull) {
             self.state.policy.has_journal = false;
             if !self.plan.lacks_journal {
                 self.warn(explain_full_journal(node));
             }
         }
-        if output.stdout.lines().any(|line| line == "unlisted") && !lacks_tool(&self.planned_node.facts, LIST_TOOL) {
+        if output.has_answer(&ScriptAnswer::ListNotStored) && !lacks_tool(&self.planned_node.facts, LIST_TOOL) {
             let what = format!("node `{node}` cannot record what this run has created, so a prune may not remove it");
             let help = "free some space in /var/lib/suil, and run `suil plan` before the node restarts";
             self.warn(Problem::warning(what).help(help));
         }
-        if output.stdout.lines().any(|line| line == "forgotten") {
+        if output.has_answer(&ScriptAnswer::ChecksNotStored) {
             let what = format!("node `{node}` cannot store the result of its checks, so the next run will not know it");
             self.warn(Problem::warning(what).note(output.stderr.trim()));
         }

@@ -5,7 +5,7 @@ use super::node_progress::NodeProgress;
 use super::satisfied_guard::explain_satisfied_guard;
 use super::service_scripts;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{CommandGuard, FailedChange, Operation, OperationVerb};
+use crate::plan::{FailedChange, Operation, OperationVerb};
 use crate::run::RunMode;
 use crate::run::node::checks::access;
 use crate::run::node::finding::{FailureStage, Finding};
@@ -31,7 +31,7 @@ impl<'a> OperationEnd<'a> {
     /// The reason if a guard of the command reported that there is nothing to do.
     pub fn find_refusal(&self) -> Option<&str> {
         let output = self.result.as_ref().ok().filter(|_| self.operation.change.guard.is_some())?;
-        CommandGuard::read_refusal(output.status, &output.stdout)
+        output.find_guard_refusal()
     }
 
     pub fn has_failed(&self) -> bool {

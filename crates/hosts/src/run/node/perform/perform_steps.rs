@@ -225,7 +225,7 @@ impl<'a> NodeRun<'a> {
     ) -> Result<ScriptOutput, NodeFailure> {
         let turn = self.wait_for_turn(operation, noun).await?;
         let output = self.try_operation(operation, step).await?;
-        if output.status == 0 || CommandGuard::read_refusal(output.status, &output.stdout).is_some() {
+        if output.status == 0 || output.find_guard_refusal().is_some() {
             self.end_turn(turn);
         }
         Ok(output)

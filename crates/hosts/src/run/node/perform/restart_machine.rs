@@ -1,7 +1,7 @@
 //! Restarts a node's machine in the middle of its plan: waits for it, logs in again, and locks it again.
 
 use super::managed_updates;
-use crate::node::{NodeFailure, NodeFailureReason, NodeSession, ScriptOutput};
+use crate::node::{NodeFailure, NodeFailureReason, NodeSession, ScriptAnswer, ScriptOutput};
 use crate::plan::{MachineRestart, Operation, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
 use crate::run::node::lock;
@@ -63,10 +63,14 @@ pub(crate) async fn restart_machine(
     // The restart deletes the session's folder, with the changes of the list that wait there.
     let before =
         format!("{questions}{}{records}{}boot_mark\n", triggers[0].to_script(&node_run.plan.node), MemoryUpdate::FLUSH);
-    let mark = session.run(&operation.change.title, &format!("set -eu\n{before}"), QUESTION).await?;
-    if mark.status != 0 {
-        return Ok(mark);
+    let output = session.run(&operation.change.title, &format!("set -eu\n{before}"), QUESTION).await?;
+    if output.status != 0 {
+        return Ok(output);
     }
+    let Some(mark) = find_mark(output) else {
+        return Ok(refuse("the node does not say when it has started".to_owned()));
+    };
+
     match session.run(&operation.change.title, "restart_machine\n", QUESTION).await {
         Ok(output) if output.status != 0 => return Ok(output),
         Err(failure) if failure.reason != NodeFailureReason::Lost => return Err(failure),
@@ -74,7 +78,7 @@ pub(crate) async fn restart_machine(
     }
     node_run.report_phase("restarting");
     let until = clock::instant() + restart.timeout;
-    match return_to_node(node_run, mark.stdout.trim(), restart, until).await {
+    match return_to_node(node_run, &mark, restart, until).await {
         Ok(()) => {}
         Err(failure) => {
             if let Some(turn) = &mut turn {
@@ -133,6 +137,12 @@ async fn return_to_node(
 }
 
 async fn read_mark(session: &mut NodeSession) -> Option<String> {
-    let output = session.run("reading the start of the machine", "boot_mark\n", QUESTION).await.ok()?;
-    (output.status == 0).then(|| output.stdout.trim().to_owned())
+    find_mark(session.run("reading the start of the machine", "boot_mark\n", QUESTION).await.ok()?)
+}
+
+fn find_mark(output: ScriptOutput) -> Option<String> {
+    output.answers.into_iter().find_map(|answer| match answer {
+        ScriptAnswer::Boot { mark } => Some(mark),
+        _ => None,
+    })
 }

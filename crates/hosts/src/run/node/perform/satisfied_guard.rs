@@ -1,7 +1,7 @@
 //! Notices that a command has failed halfway, but has done enough for its guard. The next run would then skip the rest of it.
 
 use crate::node::NodeSession;
-use crate::plan::{CommandGuard, Operation};
+use crate::plan::Operation;
 use std::time::Duration;
 use suil_base::core::{Advice, Problem};
 
@@ -20,7 +20,7 @@ pub(super) async fn explain_satisfied_guard(
     let Ok(output) = session.run("asking the command's guard again", &guard.questions, LIMIT).await else {
         return problem;
     };
-    let Some(reason) = CommandGuard::read_refusal(output.status, &output.stdout) else { return problem };
+    let Some(reason) = output.find_guard_refusal() else { return problem };
 
     let advice = Advice::for_node(&session.target().node)
         .repeat_after("remove what the command has left on the node, or let its guard test its last step. Then run ");

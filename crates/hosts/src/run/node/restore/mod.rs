@@ -8,18 +8,13 @@ use super::checks::access;
 use super::finding::{Finding, RestoreEnd, RestoreScope};
 use super::perform::service_scripts;
 use super::{NodeRun, lock};
-use crate::node::{NodeFailure, NodeFailureReason, RollbackStatus, ScriptOutput};
+use crate::node::{NodeFailure, NodeFailureReason, RollbackStatus, ScriptAnswer, ScriptOutput};
 use std::collections::BTreeSet;
 use std::time::Duration;
 use suil_base::core::shell;
 
 /// The time that links and daemons get after the access is restored.
 const RECOVERY: Duration = Duration::from_secs(30);
-
-/// Reads the output of `journal_roll_back`.
-fn has_restored_files(output: &ScriptOutput) -> bool {
-    output.stdout.lines().any(|line| line == "restored")
-}
 
 impl NodeRun<'_> {
     pub(super) async fn restore(&mut self, scope: &RestoreScope, open_undo: &mut OpenUndo) -> RestoreEnd {
@@ -54,7 +49,7 @@ impl NodeRun<'_> {
         self.report_phase(title);
         match self.planned_node.session.run(title, script, self.runner.options.operation_limit).await {
             // A redo may return to a service that does not start.
-            Ok(output) if output.status == 0 || has_restored_files(&output) => RestoreEnd::Restored,
+            Ok(output) if output.status == 0 || output.has_answer(&ScriptAnswer::Restored) => RestoreEnd::Restored,
             Ok(output) => RestoreEnd::Failed(self.describe_failure(&output)),
             Err(failure) => RestoreEnd::Failed(failure.problem.what),
         }
@@ -85,12 +80,19 @@ impl NodeRun<'_> {
         let limit = self.runner.options.operation_limit + service_scripts::find_watch_time(self, slowest);
         match self.planned_node.session.run("undoing the changes", &script, limit).await {
             Ok(output) if output.status == 0 => {
-                let list_units = |mark| {
-                    output.stdout.lines().filter_map(|line| line.strip_prefix(mark)).map(str::to_owned).collect()
-                };
-                RestoreEnd::ServicesRestored { restarted: list_units("told "), stopped: list_units("stopped ") }
+                let (mut restarted, mut stopped) = (BTreeSet::new(), BTreeSet::new());
+                for answer in output.answers {
+                    match answer {
+                        ScriptAnswer::UnitRestarted { unit } => _ = restarted.insert(unit),
+                        ScriptAnswer::UnitStopped { unit } => _ = stopped.insert(unit),
+                        _ => {}
+                    }
+                }
+                RestoreEnd::ServicesRestored { restarted, stopped }
             }
-            Ok(output) if has_restored_files(&output) => RestoreEnd::OnlyFilesRestored(self.describe_failure(&output)),
+            Ok(output) if output.has_answer(&ScriptAnswer::Restored) => {
+                RestoreEnd::OnlyFilesRestored(self.describe_failure(&output))
+            }
             Ok(output) => RestoreEnd::Failed(self.describe_failure(&output)),
             Err(failure) => RestoreEnd::Failed(failure.problem.what),
         }
