@@ -1,8 +1,8 @@
 //! Reports a panic like any other error, without its message, which may contain secrets.
 
 use crate::ui::{self, ExitKind};
+use parking_lot::Mutex;
 use std::panic::{AssertUnwindSafe, catch_unwind, set_hook, take_hook};
-use std::sync::{Mutex, PoisonError};
 use suil_base::core::{Mask, Problem};
 
 /// The place of the last panic. Its message is not kept, because that of a failed slice quotes the text.
@@ -16,10 +16,10 @@ pub fn catch_panics(raw: bool, work: impl FnOnce() -> ExitKind) -> ExitKind {
     let usual = take_hook();
     set_hook(Box::new(|info| {
         let place = info.location().map(|at| format!("{}:{}", at.file(), at.line())).unwrap_or_default();
-        *PLACE.lock().unwrap_or_else(PoisonError::into_inner) = place;
+        *PLACE.lock() = place;
     }));
     let exit = catch_unwind(AssertUnwindSafe(work)).unwrap_or_else(|_| {
-        let place = PLACE.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let place = PLACE.lock().clone();
         let problem = Problem::new(format!("suil itself failed, at {place}"))
             .note("this is a bug in suil, not in your data")
             .help("run the same command again with `RUST_BACKTRACE=1`, and report its output");

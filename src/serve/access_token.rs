@@ -2,11 +2,11 @@
 
 use crate::project::settings::find_user_folder;
 use aws_lc_rs::constant_time::verify_slices_are_equal;
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use std::collections::HashMap;
 use std::io::ErrorKind;
 use std::path::PathBuf;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use suil_base::core::{Problem, clock, digest::to_hex, file};
 
@@ -75,13 +75,13 @@ impl AccessToken {
     /// A link has a code in place of the token, because a browser's history and arguments are no place for the token.
     pub fn create_login_code(&self) -> Option<String> {
         let code = create_random_text()?;
-        *self.login_code.lock().unwrap_or_else(PoisonError::into_inner) = Some(hash_text(&code));
+        *self.login_code.lock() = Some(hash_text(&code));
         Some(code)
     }
 
     /// True for the first use of the right code.
     pub fn use_login_code(&self, code: &str) -> bool {
-        let mut known = self.login_code.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.login_code.lock();
         known.take_if(|digest| *digest == hash_text(code)).is_some()
     }
 
@@ -94,7 +94,7 @@ impl AccessToken {
     pub fn begin_session(&self) -> Option<String> {
         let name = create_random_text()?;
         let now = clock::instant();
-        let mut sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sessions = self.sessions.lock();
         sessions.retain(|_, until| *until > now);
         if sessions.len() >= MOST
             && let Some(oldest) = sessions.iter().min_by_key(|(_, until)| **until).map(|(name, _)| *name)
@@ -108,12 +108,12 @@ impl AccessToken {
     /// True for the id of a valid session.
     pub fn has_session(&self, session: &str) -> bool {
         // The lookup uses the digest, so its duration reveals nothing about the id.
-        let sessions = self.sessions.lock().unwrap_or_else(PoisonError::into_inner);
+        let sessions = self.sessions.lock();
         sessions.get(&hash_text(session)).is_some_and(|until| *until > clock::instant())
     }
 
     pub fn end_session(&self, session: &str) {
-        self.sessions.lock().unwrap_or_else(PoisonError::into_inner).remove(&hash_text(session));
+        self.sessions.lock().remove(&hash_text(session));
     }
 }
 
@@ -156,6 +156,6 @@ mod tests {
         for _ in 0..MOST + 5 {
             token.begin_session().expect("a session");
         }
-        assert!(token.sessions.lock().expect("sessions").len() <= MOST);
+        assert!(token.sessions.lock().len() <= MOST);
     }
 }

@@ -4,11 +4,12 @@ use super::ttl_cache::TtlCache;
 use crate::project::CliContext;
 use crate::project::stacks::host_workspace::HostWorkspace;
 use crate::project::stacks::{layer_options, stack_tree};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io;
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use suil_base::core::{CollectMap, Problem, Problems, file_tree::note_revision};
 use suil_base::data;
@@ -133,12 +134,12 @@ struct RevisionGraphs {
 
 impl RevisionGraphs {
     fn get(&self, commit: &str) -> Option<Arc<IndexedGraph>> {
-        let indexed_graph = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let indexed_graph = self.known.lock();
         indexed_graph.iter().find(|known| known.graph.sha.as_deref() == Some(commit)).cloned()
     }
 
     fn keep(&self, new: &Arc<IndexedGraph>) {
-        let mut known = self.known.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.lock();
         known.push_back(Arc::clone(new));
         while known.len() > REVISIONS {
             known.pop_front();
@@ -189,7 +190,7 @@ impl StackGraphCache {
 
     /// Scans a commit, unless another request has done so in the meantime.
     fn scan_commit(&self, git: &GitRepository, commit: &str, repo: &str) -> Result<Arc<IndexedGraph>, ApiError> {
-        let _one = self.revisions.scanning.lock().unwrap_or_else(PoisonError::into_inner);
+        let _one = self.revisions.scanning.lock();
         if let Some(indexed_graph) = self.revisions.get(commit) {
             return Ok(indexed_graph);
         }

@@ -4,9 +4,10 @@ use super::ttl_cache::TtlCache;
 use crate::commands::workspace::describe_node;
 use crate::project::CliContext;
 use chrono::{DateTime, Utc};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_hosts::catalogue::{NodeRow, Workspace};
@@ -113,12 +114,12 @@ impl HostCache {
         };
         let nodes = rows.into_iter().map(line).collect();
         let known: std::collections::HashSet<&str> = runs.iter().map(|past| past.run.id.as_str()).collect();
-        self.ended.lock().unwrap_or_else(PoisonError::into_inner).retain(|id, _| known.contains(id.as_str()));
+        self.ended.lock().retain(|id, _| known.contains(id.as_str()));
         Ok(HostSnapshot { nodes, runs })
     }
 
     fn read_run(&self, run: &RunRecord) -> Arc<CachedHostRun> {
-        let mut ended = self.ended.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ended = self.ended.lock();
         if let Some(past) = ended.get(&run.id) {
             return past.clone();
         }

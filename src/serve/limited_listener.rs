@@ -1,11 +1,12 @@
 //! Limits the number of connections, and closes idle ones.
 
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeMap;
 use std::future::Future;
 use std::io;
 use std::net::SocketAddr;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 use std::time::Duration;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
@@ -81,7 +82,7 @@ struct OpenConnection {
 
 impl OpenConnections {
     fn lock(&self) -> MutexGuard<'_, BTreeMap<u64, OpenConnection>> {
-        self.0.lock().unwrap_or_else(|e| e.into_inner())
+        self.0.lock()
     }
 
     fn end_longest_silent(&self) {

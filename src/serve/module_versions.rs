@@ -3,9 +3,10 @@
 use super::graph_cache::IndexedGraph;
 use crate::commands::infra::list_versions::OnlineVersionSource;
 use chrono::{DateTime, Utc};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use suil_base::core::{Problem, clock};
 use suil_terraform::versions::{TerraformModuleVersion, VersionSource, compare_module_versions};
@@ -57,8 +58,8 @@ impl ModuleVersionCheck {
         ModuleVersionCheck { offline, state: Mutex::default() }
     }
 
-    fn state(&self) -> std::sync::MutexGuard<'_, VersionCheckState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+    fn state(&self) -> parking_lot::MutexGuard<'_, VersionCheckState> {
+        self.state.lock()
     }
 
     /// The latest result. The second value is true if it is time for the caller to call [`ModuleVersionCheck::update`].

@@ -5,8 +5,9 @@ use super::graph_cache::{GraphSource, IndexedGraph};
 use super::host_cache::HostCache;
 use super::module_versions::{ModuleVersionCheck, ModuleVersions};
 use axum::http::StatusCode;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::Problem;
 use suil_github::http::api_response::ApiError;
 use suil_github::http::blocking_pool::BlockingPool;
@@ -78,7 +79,7 @@ impl ServerState {
         if let Some(github) = self.github() {
             return Ok(Some(github.store.clone()));
         }
-        let mut store = self.store.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut store = self.store.lock();
         if store.is_none() {
             *store = match store::open_existing(self.server.as_ref(), self.tree.root())? {
                 store::StoreLookup::None => None,
@@ -189,12 +190,12 @@ impl ServerState {
     }
 
     pub fn count_response(&self, status: StatusCode) {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut answers = self.answers.lock();
         *answers.entry(status.as_u16()).or_default() += 1;
     }
 
     /// The number of responses with each status.
     pub fn response_counts(&self) -> BTreeMap<u16, u64> {
-        self.answers.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.answers.lock().clone()
     }
 }

@@ -1,6 +1,7 @@
 //! A cached value that is computed again if it is too old.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use parking_lot::Mutex;
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use suil_base::core::{Problems, clock};
 
@@ -26,7 +27,7 @@ impl<T> TtlCache<T> {
     /// # Errors
     /// The errors of `make`. They are cached like a value.
     pub fn get(&self, make: impl FnOnce() -> Result<T, Problems>) -> Result<Arc<T>, Problems> {
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.last.lock();
         if let Some(made) = last.as_ref().filter(|made| made.at.elapsed() < self.fresh) {
             return made.value.clone();
         }

@@ -1,8 +1,9 @@
 //! Shows the progress of a run over nodes.
 
 use super::{ProgressOutcome, ProgressView, terminal_text};
+use parking_lot::Mutex;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{Cancellation, Mask, Problem, problem::ProblemKind};
 use suil_hosts::run::{HostRunEvent, HostRunObserver, NodeOutcome};
 
@@ -58,8 +59,8 @@ impl HostProgressView {
 
     /// Hides the progress view while `ask` prompts the user, one prompt at a time. Work on other nodes goes on.
     pub fn pause<T>(&self, ask: impl FnOnce() -> T) -> T {
-        let _lock = self.prompt_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let _lock = self.prompt_lock.lock();
+        let progress = self.progress.lock().clone();
         match progress {
             Some(progress) => progress.pause(ask),
             None => ask(),
@@ -77,8 +78,8 @@ impl HostProgressView {
 
     fn set(&self, next: Option<ProgressView>) {
         // After Ctrl-C, a prompt must first restore the terminal.
-        let _lock = self.prompt_lock.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let _lock = self.prompt_lock.lock();
+        let mut progress = self.progress.lock();
         drop(progress.take());
         *progress = next.map(Arc::new);
     }
@@ -100,7 +101,7 @@ impl HostRunObserver for HostProgressView {
             tracing::debug!(text = %output, "{node}: `{}` printed", mask.apply(&operation.change.title));
         }
 
-        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = self.progress.lock();
         let Some(progress) = &*progress else { return };
         match event {
             HostRunEvent::Phase { node, phase } => progress.phase(node, &mask.apply(phase)),

@@ -5,7 +5,7 @@
 
 use super::problem_view::merge_repeated;
 use base64::prelude::{BASE64_STANDARD, Engine};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
 use suil_base::core::OUTPUT_VERSION;
 use suil_base::core::hidden_characters::{write_json, write_quoted_char, write_yaml};
 use suil_base::core::{Mask, Place, PlainValue, Problem, output_mask::mask_output_value, problem::ProblemKind};
@@ -34,7 +34,7 @@ static KEPT: Mutex<PendingOutput> =
     Mutex::new(PendingOutput { form: OutputFormat::Text, result: None, open: None, problems: Vec::new() });
 
 fn lock_pending_output() -> MutexGuard<'static, PendingOutput> {
-    KEPT.lock().unwrap_or_else(PoisonError::into_inner)
+    KEPT.lock()
 }
 
 /// Sets the output format of the command.

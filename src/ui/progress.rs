@@ -5,7 +5,8 @@ use super::quiet_terminal::QuietTerminal;
 use super::terminal_text::{self};
 use super::verbose_log::{self, LogDelay};
 use indicatif::{ProgressBar, ProgressDrawTarget, ProgressStyle};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, PoisonError};
+use parking_lot::{Condvar, Mutex};
+use std::sync::Arc;
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 use suil_base::core::plural::format_count;
@@ -168,7 +169,7 @@ impl ProgressView {
     }
 
     fn change(&self, change: impl FnOnce(&mut ProgressState)) {
-        change(&mut lock_state(&self.shared.0));
+        change(&mut self.shared.0.lock());
     }
 }
 
@@ -183,15 +184,11 @@ impl Drop for ProgressView {
     }
 }
 
-fn lock_state(state: &Mutex<ProgressState>) -> MutexGuard<'_, ProgressState> {
-    state.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Prints a line after each [`HEARTBEAT`] until the run is over.
 fn print_heartbeats((state, ended): &SharedProgress) {
     loop {
-        let waited = ended.wait_timeout_while(lock_state(state), HEARTBEAT, |state| !state.over);
-        let state = waited.unwrap_or_else(PoisonError::into_inner).0;
+        let mut state = state.lock();
+        ended.wait_while_for(&mut state, |state| !state.over, HEARTBEAT);
         if state.over {
             return;
         }
@@ -213,7 +210,7 @@ fn render_heartbeat(state: &ProgressState, now: Instant) -> String {
 
 /// Updates the view until the run is over.
 fn draw_frames(shared: &SharedProgress, bar: &ProgressBar, cancellation: &Cancellation) {
-    let mut state = lock_state(&shared.0);
+    let mut state = shared.0.lock();
     while !state.over {
         state.stopping = cancellation.is_requested();
         let (rows, columns) = console::Term::stderr().size();
@@ -225,9 +222,9 @@ fn draw_frames(shared: &SharedProgress, bar: &ProgressBar, cancellation: &Cancel
         }
         bar.set_message(frame.join("\n"));
         bar.tick();
-        state = lock_state(&shared.0);
+        state = shared.0.lock();
         if !state.over {
-            state = shared.1.wait_timeout(state, TICK).unwrap_or_else(PoisonError::into_inner).0;
+            shared.1.wait_for(&mut state, TICK);
         }
     }
 }

@@ -1,7 +1,7 @@
 //! The status of each stack of a run, during the run and at its end.
 
 use super::{Paint, ProgressOutcome, ProgressView, TextTable, terminal_text};
-use std::sync::{Mutex, PoisonError};
+use parking_lot::Mutex;
 use suil_base::core::{Cancellation, Mask, OrderBy, PlainValue, Problem};
 use suil_terraform::graph::stack_key;
 use suil_terraform::stacks::{PlanSummary, RunObserver, StackStatus};
@@ -35,13 +35,13 @@ impl StackProgressView {
     }
 
     fn set(&self, next: Option<ProgressView>) {
-        let mut progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut progress = self.progress.lock();
         drop(progress.take());
         *progress = next;
     }
 
     fn update(&self, tell: impl FnOnce(&ProgressView)) {
-        if let Some(progress) = &*self.progress.lock().unwrap_or_else(PoisonError::into_inner) {
+        if let Some(progress) = &*self.progress.lock() {
             tell(progress);
         }
     }
@@ -53,7 +53,7 @@ impl RunObserver for StackProgressView {
     }
 
     fn is_watched(&self) -> bool {
-        let progress = self.progress.lock().unwrap_or_else(PoisonError::into_inner);
+        let progress = self.progress.lock();
         progress.as_ref().is_some_and(ProgressView::is_live)
     }
 

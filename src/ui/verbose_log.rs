@@ -4,7 +4,7 @@
 //! Both are masked here. Credentials that no mask knows, such as headers and the environment, must not be in an event.
 
 use super::terminal_text::clean_line;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use parking_lot::{Mutex, MutexGuard};
 use suil_base::core::{clock, log_mask};
 use tracing::field::Field;
 use tracing::{Event, Level, Subscriber};
@@ -56,7 +56,7 @@ struct PendingLines {
 
 fn lock_pending_lines() -> MutexGuard<'static, PendingLines> {
     static PENDING: Mutex<PendingLines> = Mutex::new(PendingLines { delays: 0, text: String::new() });
-    PENDING.lock().unwrap_or_else(PoisonError::into_inner)
+    PENDING.lock()
 }
 
 /// Delays the lines of the log while a question or the progress view uses the terminal. The code that logs does not wait.

@@ -4,11 +4,11 @@ use crate::common::{
     files::{copy_from_repository, write_file},
     processes::{CommandOutput, QUICK_TERRAFORM},
 };
+use parking_lot::RwLock;
 use std::fs;
 use std::io::Write;
 use std::path::PathBuf;
 use std::process::{Command, Output, Stdio};
-use std::sync::RwLock;
 use tempfile::TempDir;
 
 /// An empty work folder and an empty home. Both are removed when the test ends.

@@ -11,9 +11,9 @@ mod trial;
 
 use crate::common::fleet::{FleetWorkspace, run_on_console};
 pub use example::{Example, MACHINES};
+use parking_lot::Mutex;
 pub use rows::{ROWS, Row};
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use suil_hosts::resource::kinds::TABLE;
 pub use trial::{Trial, TrialNode};
 
@@ -107,7 +107,7 @@ fn check_containers(is_included: fn(&str) -> bool) {
     names.sort();
     names.dedup();
     let (waiting, faults) = (Mutex::new(names), Mutex::new(BTreeMap::new()));
-    let take = || waiting.lock().expect("the names").pop();
+    let take = || waiting.lock().pop();
     std::thread::scope(|scope| {
         for _ in 0..3 {
             scope.spawn(|| {
@@ -117,12 +117,12 @@ fn check_containers(is_included: fn(&str) -> bool) {
                     let own = name.clone();
                     let try_kinds = move || find_faults(&Container::start(), &list_examples(&own), &ROWS);
                     let found = thread.spawn(try_kinds).expect("a thread").join();
-                    faults.lock().expect("the faults").insert(name, found.expect("the trials end"));
+                    faults.lock().insert(name, found.expect("the trials end"));
                 }
             });
         }
     });
-    let faults: Vec<String> = faults.into_inner().expect("the faults").into_values().flatten().collect();
+    let faults: Vec<String> = faults.into_inner().into_values().flatten().collect();
     assert!(faults.is_empty(), "{} faults:\n\n{}", faults.len(), faults.join("\n\n"));
 }
 

@@ -1,13 +1,13 @@
 //! Runs the corpus of layers: the binary renders every case in its own sandbox, and the files are compared byte for
 //! byte.
 
+use parking_lot::Mutex;
 use serde::Deserialize;
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
 use std::process::{Command, Output};
-use std::sync::Mutex;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use suil_base::core::OrderBy;
 use tempfile::TempDir;
@@ -441,7 +441,7 @@ mod with_terraform {
                     while let Some(path) = due.get(next.fetch_add(1, Ordering::Relaxed)) {
                         if let Err(words) = check(path) {
                             let id = path.file_name().expect("a name").to_string_lossy().into_owned();
-                            wrong.lock().expect("the lock").insert(id, words);
+                            wrong.lock().insert(id, words);
                         }
                     }
                 });
@@ -450,7 +450,7 @@ mod with_terraform {
         for (id, why, _) in DEVIATIONS.iter().chain(READ_AS_TERRAFORM) {
             println!("otherwise: {id}: {why}");
         }
-        let wrong = wrong.into_inner().expect("the lock");
+        let wrong = wrong.into_inner();
         let report: String = wrong.iter().map(|(id, words)| format!("== {id}\n{words}\n")).collect();
         assert!(wrong.is_empty(), "{} of {} cases are wrong\n{report}", wrong.len(), due.len());
     }

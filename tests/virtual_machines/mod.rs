@@ -14,9 +14,9 @@ mod undone_runs;
 
 use crate::common::fleet::FleetWorkspace;
 use crate::common::processes::CommandOutput;
+use parking_lot::{Mutex, MutexGuard};
 use std::cell::Cell;
 use std::process::{Command, Stdio};
-use std::sync::{Mutex, MutexGuard, PoisonError};
 
 /// The spare disks of a new machine.
 const ALL_DISKS: &str = "b c d";
@@ -57,7 +57,7 @@ impl Machine {
     /// Returns to the saved state `tag`, or makes it from new disks with this image.
     fn start(image: &str, tag: &str) -> Machine {
         static LOCK: Mutex<()> = Mutex::new(());
-        let lock = LOCK.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = LOCK.lock();
         let machine = Machine { workspace: FleetWorkspace::new(&[]), has_other_disks: Cell::new(false), _lock: lock };
         if machine.control("back", &[tag]).status != 0 {
             let reset = machine.command("reset", &[]).env("VM_IMAGE", image).output().expect("vm runs");

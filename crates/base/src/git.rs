@@ -36,13 +36,14 @@ use crate::core::{
 use bare_clone::BareAccess;
 use configured_programs::{ProgramOverrides, SAFE_OPTIONS};
 use objects::GitObjectStore;
+use parking_lot::Mutex;
 use paths::{GitTree, GitTreeEntry};
 use std::collections::{BTreeMap, HashSet};
 use std::fmt;
 use std::io::{Error, ErrorKind, Result as Read};
 use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 /// How the paths of a workspace's data and modules begin.
 const WORKSPACE_PATHS: [&str; 6] = ["data/", "modules/", "templates/", "files/", "modules.yaml", "modules.lock"];
@@ -335,7 +336,7 @@ impl FileTree for GitRevision {
         let way = self.paths.get(path)?;
         match way.entry {
             GitTreeEntry::File(_) if self.unchanged.contains(&way.path) => file::read(&self.root.join(&way.path)),
-            GitTreeEntry::File(id) => self.objects.lock().unwrap_or_else(PoisonError::into_inner).get(id),
+            GitTreeEntry::File(id) => self.objects.lock().get(id),
             GitTreeEntry::Submodule(_) => self.submodule(&way.path)?.read(&way.rest),
             GitTreeEntry::Folder(_) | GitTreeEntry::Link(_) => {
                 Err(Error::new(ErrorKind::IsADirectory, "it is a folder"))

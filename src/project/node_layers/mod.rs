@@ -18,11 +18,12 @@ use crate::ui;
 use held_stack::{HeldStack, HeldStackId};
 use layer_facts::LayerFacts;
 use layer_tree::{LayerTree, LayerWork};
+use parking_lot::Mutex;
 use state_outputs::OutputReader;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{Advice, NextCommand};
 use suil_base::core::{Cancellation, Mask, Place, PlainValue, Problem, Problems, Result, problem::ProblemKind};
 use suil_base::data::LookupQuery;
@@ -112,16 +113,16 @@ impl TerraformLayerRunner for NodeLayers {
                 open: *open,
             });
             let held = needed.or_else(|| {
-                lock(&self.deferrals).get(&NodeLayerId { node: node.to_owned(), name: name.clone() }).cloned()
+                self.deferrals.lock().get(&NodeLayerId { node: node.to_owned(), name: name.clone() }).cloned()
             });
             let open = held.as_ref().is_some_and(|wait| wait.open);
-            let known = if request.only_deferred { lock(&self.found).get(&layer.id()).cloned() } else { None };
+            let known = if request.only_deferred { self.found.lock().get(&layer.id()).cloned() } else { None };
             let found = match (held, known) {
                 (Some(wait), _) => waiting(wait),
                 (None, Some(known)) => Ok(known),
                 (None, None) => {
                     let one = reader.plan_layer(name, layer);
-                    one.inspect(|found| drop(lock(&self.found).insert(layer.id(), found.clone()))).or_else(|found| {
+                    one.inspect(|found| drop(self.found.lock().insert(layer.id(), found.clone()))).or_else(|found| {
                         match pending.values().next() {
                             Some((before, open)) if problems.is_empty() => {
                                 let why = format!(
@@ -163,7 +164,7 @@ impl TerraformLayerRunner for NodeLayers {
         may_take_back: bool,
         tell: &dyn Fn(&str),
     ) -> Result<String, Problem> {
-        let held = lock(&self.plans).remove(&(node.to_owned(), layer.name.clone()));
+        let held = self.plans.lock().remove(&(node.to_owned(), layer.name.clone()));
         let Some(HeldPlan { tree, stack, .. }) = held.filter(|held| held.digest == layer.plan) else {
             let problem = Problem::new(format!("layer `{}`: the plan that was shown no longer exists", layer.name));
             return Err(problem
@@ -199,7 +200,7 @@ impl TerraformLayerRunner for NodeLayers {
     }
 
     fn set_deferrals(&self, deferrals: &BTreeMap<NodeLayerId, LayerDeferral>) {
-        lock(&self.deferrals).clone_from(deferrals);
+        self.deferrals.lock().clone_from(deferrals);
     }
 
     fn list_output_lookups(&self, run: &HostRunContext, facts: &[FactSource]) -> Vec<Arc<LookupQuery>> {
@@ -267,7 +268,7 @@ impl NodeLayers {
     }
 
     fn open_tree(&self, root: &Path) -> Result<Arc<LayerTree>> {
-        let mut trees = lock(&self.trees);
+        let mut trees = self.trees.lock();
         if let Some(tree) = trees.get(root) {
             return Ok(tree.clone());
         }
@@ -280,7 +281,9 @@ impl NodeLayers {
 
     /// Refuses the first layer of a node if the plan of a later one is stale.
     fn check_held_states(&self, node: &str) -> Result<(), Problem> {
-        let unchecked: Vec<_> = lock(&self.plans)
+        let unchecked: Vec<_> = self
+            .plans
+            .lock()
             .iter_mut()
             .filter(|((holder, _), _)| holder == node)
             .filter_map(|(_, held)| Some((held.state.take()?, held.tree.clone(), held.stack.clone())))
@@ -292,7 +295,7 @@ impl NodeLayers {
     }
 
     fn warn(&self, mut warnings: Problems) {
-        let mut printed = lock(&self.warnings);
+        let mut printed = self.warnings.lock();
         warnings.retain(|warning| !printed.contains(warning));
         ui::print_warnings(&warnings, &self.mask);
         printed.extend(warnings);
@@ -300,7 +303,7 @@ impl NodeLayers {
 
     /// True if the layer has waited for another one since suil started. `now` is true if it waits now.
     fn was_deferred(&self, layer: &HeldStack, now: bool) -> bool {
-        let mut waited = lock(&self.waited);
+        let mut waited = self.waited.lock();
         if now { !waited.insert(layer.id()) } else { waited.contains(&layer.id()) }
     }
 
@@ -343,7 +346,7 @@ impl NodeLayers {
         let NodeLayer { node, layer: name, .. } = named;
         let found = HeldStack::find(&self.workspace, named, options)?;
 
-        match lock(&self.holders).entry(found.id()).or_insert_with(|| node.clone()) {
+        match self.holders.lock().entry(found.id()).or_insert_with(|| node.clone()) {
             holder if holder == node => Ok(found),
             holder => Err(Problem::new(format!("two nodes have the layer `{name}`, `{holder}` and `{node}`"))
                 .help("keep it on one of them: other nodes can read its outputs from the facts of that node")),
@@ -354,10 +357,6 @@ impl NodeLayers {
     fn display_folder(&self, layer: &HeldStack) -> String {
         layer.folder.strip_prefix(&self.workspace).unwrap_or(&layer.folder).display().to_string()
     }
-}
-
-fn lock<T>(value: &Mutex<T>) -> MutexGuard<'_, T> {
-    value.lock().unwrap_or_else(PoisonError::into_inner)
 }
 
 /// Passes on Terraform's progress during an apply.
@@ -414,7 +413,7 @@ impl LayerReader<'_> {
         if let Some(digest) = found.plan.clone() {
             let held =
                 HeldPlan { tree: self.tree.clone(), stack: work.stack, digest, state: made.metadata.details.state };
-            lock(&node_layers.plans).insert((self.request.node.to_owned(), name.to_owned()), held);
+            node_layers.plans.lock().insert((self.request.node.to_owned(), name.to_owned()), held);
         }
         Ok(found)
     }

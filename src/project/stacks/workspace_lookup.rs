@@ -2,9 +2,10 @@
 
 use crate::project::{CliContext, Settings};
 use crate::ui;
+use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{
     JsonValue, Mask, Place, Problem, Problems, file_tree::FileTree, json_value, nearest::find_nearest,
 };
@@ -86,7 +87,7 @@ impl WorkspaceLookup {
     /// Prints the warnings of a lookup once, although a layer is rendered several times with new host data.
     fn warn(&self, lookup: &str, warnings: Problems) {
         static WARNED: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
-        let is_new = || WARNED.lock().unwrap_or_else(PoisonError::into_inner).insert(lookup.to_owned());
+        let is_new = || WARNED.lock().insert(lookup.to_owned());
         if self.warns && !warnings.is_empty() && is_new() {
             ui::print_warnings(&remove_marker_place(warnings), &self.mask);
         }
@@ -108,7 +109,7 @@ impl WorkspaceLookup {
             let text = plaintext.as_str().ok_or_else(|| {
                 Problem::new(format!("the secret `{field}` is not text")).at(place).expected("expected UTF-8")
             })?;
-            opened.lock().unwrap_or_else(PoisonError::into_inner).push(text.to_owned());
+            opened.lock().push(text.to_owned());
             Ok(text.to_owned())
         });
         let asking = Mutex::new(WorkspaceLookupCache { questions: TemplateLookups::new(open), known: HashMap::new() });
@@ -120,7 +121,7 @@ impl NodeLookupSource for WorkspaceLookup {
     fn lookup(&self, asked: &NodeLookup, needs_all_nodes: bool) -> Result<NodeLookupResult, Problems> {
         let opened = self.opened.get_or_init(|| self.open()).as_ref().map_err(Problems::clone)?;
         let text = to_lookup_marker(asked)?;
-        let mut asking = opened.asking.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut asking = opened.asking.lock();
         let (lookup, place) = match asking.known.get(&text) {
             Some(known) => known.clone(),
             None => {
@@ -133,7 +134,7 @@ impl NodeLookupSource for WorkspaceLookup {
         let TemplateAnswer { values: found, warnings } = answer.map_err(remove_marker_place)?;
         self.warn(&text, warnings);
         // A cached answer decrypts nothing again, but contains the same secrets.
-        let secrets = opened.secrets.lock().unwrap_or_else(PoisonError::into_inner);
+        let secrets = opened.secrets.lock();
         let texts: Vec<JsonValue> =
             found.iter().filter_map(|v| v.scalar()).map(|v| JsonValue::from(&*v.text)).collect();
         let held = |text: &str| secrets.iter().any(|secret| text.contains(secret.as_str()));

@@ -1,11 +1,12 @@
 //! A workspace with an ssh configuration, an agent and an sshd of its own.
 
 use crate::common::processes::{CommandOutput, wait_until};
+use parking_lot::Mutex;
 use std::net::{Shutdown, SocketAddr, TcpListener, TcpStream};
 use std::os::fd::OwnedFd;
 use std::path::Path;
 use std::process::{Child, Command, Stdio};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// Its nodes `node`, `node2` and `node3` all lead to its server. `setup.sh` has its files.
 pub struct SshSandbox {
@@ -42,7 +43,7 @@ impl SshSandbox {
         std::thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let copy = || stream.try_clone().expect("a copy");
-                let Some(()) = connections.lock().expect("a lock").as_mut().map(|all| all.push(copy())) else { return };
+                let Some(()) = connections.lock().as_mut().map(|all| all.push(copy())) else { return };
                 let mut sshd = Command::new("/usr/sbin/sshd");
                 sshd.args(["-i", "-f"]).arg(folder.join("all_sshd_config")).arg("-E").arg(folder.join("log"));
                 sshd.stdin(OwnedFd::from(copy())).stdout(OwnedFd::from(copy())).stderr(Stdio::null());
@@ -92,7 +93,7 @@ impl SshSandbox {
 impl Drop for SshSandbox {
     /// Master connections end when their connection is cut.
     fn drop(&mut self) {
-        for stream in self.connections.lock().expect("a lock").take().into_iter().flatten() {
+        for stream in self.connections.lock().take().into_iter().flatten() {
             let _ = stream.shutdown(Shutdown::Both);
         }
         for address in &self.addresses {

@@ -2,6 +2,7 @@
 
 use crate::common::git::git;
 use crate::common::sandbox::Sandbox;
+use parking_lot::Mutex;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::{ServerConfig, ServerConnection, StreamOwned};
@@ -11,7 +12,7 @@ use std::io::{Read, Write};
 use std::net::TcpListener;
 use std::path::Path;
 use std::process::Command;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// Creates a tree with modules from other repositories. `https://git.example.net/` leads to the folder `mods` beside
 /// it.
@@ -156,7 +157,7 @@ fn answer(stream: &mut (impl Read + Write), heard: &Mutex<Vec<String>>) -> std::
         head.push(byte[0]);
     }
     let head = String::from_utf8_lossy(&head).into_owned();
-    heard.lock().expect("no panic").push(head.clone());
+    heard.lock().push(head.clone());
     let path = head.split(' ').nth(1).unwrap_or_default();
     let text = match path {
         "/.well-known/terraform.json" => {
@@ -193,7 +194,7 @@ fn a_registry_is_asked_over_tls_with_its_token() {
     let told: serde_json::Value = serde_json::from_str(&left.stdout).expect("JSON");
     let one = &told["modules"][0];
     assert_eq!((&one["latest"], &one["behind"], &one["standing"]), (&json!("5.1.0"), &json!(1), &json!("behind")));
-    let heard = std::mem::take(&mut *asked.lock().expect("no panic"));
+    let heard = std::mem::take(&mut *asked.lock());
     assert_eq!(heard.len(), 3);
     assert!(heard.iter().all(|head| head.contains("\r\nauthorization: Bearer canary-token\r\n")), "{heard:?}");
     // A module that the registry does not have, beside one that it has.
@@ -203,7 +204,7 @@ fn a_registry_is_asked_over_tls_with_its_token() {
     assert!(left.stdout.ends_with("versions: 1 module behind, 1 failed\n"), "{}", left.stdout);
     assert!(left.stderr.contains("/v1/modules/plat/none/aws/versions` answers with status 404"), "{}", left.stderr);
     // suil trusts only another certificate, so it must refuse that of the registry.
-    asked.lock().expect("no panic").clear();
+    asked.lock().clear();
     let other = sandbox.path().join("other.pem");
     let made = Command::new("openssl")
         .args(["req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:prime256v1", "-nodes", "-days", "2"])
@@ -214,5 +215,5 @@ fn a_registry_is_asked_over_tls_with_its_token() {
     let left = sandbox.run_in("", &[("SSL_CERT_FILE", &other.display().to_string())], &["infra", "versions"]);
     assert_eq!(left.status, 1, "{}", left.stdout);
     assert!(left.stderr.contains("gives no answer: invalid peer certificate"), "{}", left.stderr);
-    assert_eq!(asked.lock().expect("no panic").len(), 0, "nothing is told to a stranger");
+    assert_eq!(asked.lock().len(), 0, "nothing is told to a stranger");
 }

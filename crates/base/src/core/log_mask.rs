@@ -6,8 +6,9 @@
 use super::secret_digest::HIDDEN_SECRET;
 use super::secret_digest::{DigestForm, restate};
 use super::{SubstringSet, mask::mask_url_passwords};
+use parking_lot::RwLock;
 use regex::Regex;
-use std::sync::{LazyLock, OnceLock, PoisonError, RwLock};
+use std::sync::{LazyLock, OnceLock};
 
 const QUOTING: [char; 5] = ['\\', '\'', '"', '%', '$'];
 /// Shorter texts occur everywhere.
@@ -23,13 +24,13 @@ pub fn collect_secrets() {
 
 pub(super) fn add_secret_form(form: &str) {
     if let Some(secrets) = SECRETS.get() {
-        secrets.write().unwrap_or_else(PoisonError::into_inner).add(form);
+        secrets.write().add(form);
     }
 }
 
 /// Returns `text` without secrets, their digests, and passwords and tokens in addresses.
 pub fn mask_log_text(text: &str) -> String {
-    let text = SECRETS.get_or_init(RwLock::default).read().unwrap_or_else(PoisonError::into_inner).apply(text);
+    let text = SECRETS.get_or_init(RwLock::default).read().apply(text);
     mask_url_tokens(&mask_url_passwords(&restate(&text, &DigestForm::Hidden).unwrap_or(text)))
 }
 

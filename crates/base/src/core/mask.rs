@@ -3,8 +3,9 @@
 use super::output_mask::is_distinctive;
 use super::secret_digest::{self, DigestForm};
 use super::{PlainValue, SubstringSet, digest, secret_forms::list_secret_forms};
+use parking_lot::RwLock;
 use std::borrow::Cow;
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
 use zeroize::Zeroize;
 
 /// The plaintexts that were revealed so far, shared by all code that passes text on.
@@ -53,7 +54,7 @@ impl Mask {
         if plaintext.trim() != plaintext {
             secret_digest::cover_sha256(&digest::sha256(plaintext.trim().as_bytes()));
         }
-        self.inner.write().unwrap_or_else(|e| e.into_inner()).has_secrets |= !plaintext.is_empty();
+        self.inner.write().has_secrets |= !plaintext.is_empty();
     }
 
     /// Adds a line of the user's age identities. It has no digest, because the key of digests is opened with it.
@@ -66,7 +67,7 @@ impl Mask {
             return;
         }
         let forms = list_secret_forms(plaintext);
-        let mut inner = self.inner.write().unwrap_or_else(|e| e.into_inner());
+        let mut inner = self.inner.write();
         let MaskedTexts { words, substrings, .. } = &mut *inner;
         for form in forms {
             if form.chars().count() >= 3 {
@@ -81,7 +82,7 @@ impl Mask {
 
     /// True if the plaintext itself was added, and not only another one that has the same form.
     fn knows(&self, plaintext: &str, cover: &str) -> bool {
-        let MaskedTexts { words, substrings, .. } = &*self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let MaskedTexts { words, substrings, .. } = &*self.inner.read();
         let known = substrings.position(plaintext, words, |(word, _)| word).and_then(|at| words.get(at));
         known.is_some_and(|(_, known)| known == cover)
     }
@@ -108,7 +109,7 @@ impl Mask {
 
     /// True if `text` contains a known secret, even one that is too short to be masked.
     pub fn is_in(&self, text: &[u8]) -> bool {
-        let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let inner = self.inner.read();
         let search = || {
             let text = String::from_utf8_lossy(text);
             inner.substrings.matches_any(&text, &inner.words, |(word, _)| word)
@@ -119,14 +120,14 @@ impl Mask {
     }
 
     fn cover_words(&self, text: &str) -> String {
-        let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let inner = self.inner.read();
         let covered = inner.substrings.replace(text, &inner.words, |(word, _)| word, |(_, cover)| cover);
         covered.unwrap_or_else(|| text.to_owned())
     }
 
     /// Masks only the secrets that cannot occur by chance; `None` if `text` has none.
     pub(super) fn cover_distinctive_words(&self, text: &str) -> Option<String> {
-        let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let inner = self.inner.read();
         let ranges = inner.substrings.find_ranges(text, &inner.words, |(word, _)| word);
         let (mut out, mut done) = (String::new(), 0);
         for range in ranges {
@@ -163,12 +164,12 @@ impl Mask {
 
     /// True if a secret is known, besides the user's identities.
     pub fn has_secrets(&self) -> bool {
-        self.inner.read().unwrap_or_else(|e| e.into_inner()).has_secrets
+        self.inner.read().has_secrets
     }
 
     /// True if no secret is known.
     pub fn is_empty(&self) -> bool {
-        let inner = self.inner.read().unwrap_or_else(|e| e.into_inner());
+        let inner = self.inner.read();
         inner.words.is_empty() && inner.short.is_empty()
     }
 }

@@ -4,8 +4,8 @@
 //! covers messages that forget to do so. It also sees suil's own words, so it skips secrets that could be one of them.
 
 use super::{Mask, PlainValue};
+use parking_lot::RwLock;
 use std::borrow::Cow;
-use std::sync::{PoisonError, RwLock};
 
 static MASKS: RwLock<Vec<Mask>> = RwLock::new(Vec::new());
 
@@ -15,7 +15,7 @@ impl Mask {
     /// The secrets are kept after their last use, since the problems of a command are printed last. A server forgets them
     /// when its next job begins.
     pub fn for_output() -> Mask {
-        let (mask, mut masks) = (Mask::new(), MASKS.write().unwrap_or_else(PoisonError::into_inner));
+        let (mask, mut masks) = (Mask::new(), MASKS.write());
         masks.retain(Mask::is_shared);
         masks.push(mask.clone());
         mask
@@ -24,13 +24,13 @@ impl Mask {
 
 /// Returns `text` without the secrets of the running commands.
 pub fn mask_output(text: &str) -> Cow<'_, str> {
-    let masks = MASKS.read().unwrap_or_else(PoisonError::into_inner);
+    let masks = MASKS.read();
     masks.iter().fold(Cow::Borrowed(text), |text, mask| mask.cover_distinctive_words(&text).map_or(text, Cow::Owned))
 }
 
 /// The same for each text in a document.
 pub fn mask_output_value(value: &mut PlainValue) {
-    if MASKS.read().unwrap_or_else(PoisonError::into_inner).iter().all(Mask::is_empty) {
+    if MASKS.read().iter().all(Mask::is_empty) {
         return;
     }
 

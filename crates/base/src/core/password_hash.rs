@@ -1,9 +1,10 @@
 //! Password hashes in the SHA-crypt format of /etc/shadow and htpasswd files.
 
 use super::{digest, source_text::trim_single_line};
+use parking_lot::Mutex;
 use sha2::Digest;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 /// As in `openssl passwd -6`. A web server repeats them for every request.
 const USUAL_ROUNDS: u32 = 5000;
@@ -53,7 +54,7 @@ pub fn find_password_fault(password: &str) -> Option<&'static str> {
 fn find_hash(inputs: [u8; 32]) -> Arc<OnceLock<String>> {
     const MOST_KEPT: usize = 10_000;
     static HASHES: Mutex<BTreeMap<[u8; 32], Arc<OnceLock<String>>>> = Mutex::new(BTreeMap::new());
-    let mut hashes = HASHES.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut hashes = HASHES.lock();
     if hashes.len() >= MOST_KEPT {
         hashes.clear();
     }

@@ -1,9 +1,10 @@
 //! Places: file, line and column of what a person wrote.
 
+use parking_lot::RwLock;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, OnceLock, RwLock};
+use std::sync::{Arc, OnceLock};
 
 /// A file whose text was read: its index in the process-wide table.
 ///
@@ -38,7 +39,7 @@ fn hash_file(path: &Path, text: &str) -> u64 {
 /// From now on a file that is entered again with the same text has the number that it had. For a process that reads the
 /// same files for days; one that reads them once saves the look.
 pub fn reuse_equal_files() {
-    let mut table = get_file_table().write().unwrap_or_else(|e| e.into_inner());
+    let mut table = get_file_table().write();
     let mut same: HashMap<u64, Vec<u32>> = HashMap::new();
     for (number, entry) in (0..).zip(&table.entries) {
         same.entry(hash_file(&entry.path, &entry.text)).or_default().push(number);
@@ -50,7 +51,7 @@ impl FileId {
     /// Adds a file. `path` is relative to the workspace if possible, as a user would type it.
     pub fn new(path: impl Into<PathBuf>, text: impl Into<Arc<str>>) -> FileId {
         let (path, text) = (path.into(), text.into());
-        let mut table = get_file_table().write().unwrap_or_else(|e| e.into_inner());
+        let mut table = get_file_table().write();
         let SourceFileTable { entries, same } = &mut *table;
         let number = entries.len() as u32;
         if let Some(same) = same {
@@ -77,7 +78,7 @@ impl FileId {
     }
 
     fn read_entry<T>(self, f: impl FnOnce(&SourceFile) -> T) -> Option<T> {
-        let table = get_file_table().read().unwrap_or_else(|e| e.into_inner());
+        let table = get_file_table().read();
         table.entries.get(self.0 as usize).map(f)
     }
 }

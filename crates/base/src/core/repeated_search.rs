@@ -1,8 +1,8 @@
 //! Remembers the searches for secrets in long texts. All nodes of a role may have the same secrets, and a file that lists them all.
 
+use parking_lot::Mutex;
 use sha2::{Digest, Sha256};
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 const SHORTEST_TEXT: usize = 16 << 10;
 const MOST_WORDS: usize = 1000;
@@ -26,7 +26,7 @@ pub(super) fn search_once<'a>(
     }
     let key: [u8; 32] = hasher.chain_update(text).chain_update(text.len().to_le_bytes()).finalize().into();
 
-    let lock = || RESULTS.lock().unwrap_or_else(PoisonError::into_inner);
+    let lock = || RESULTS.lock();
     let known = lock().get(&key).copied();
     let is_found = known.unwrap_or_else(search);
 

@@ -5,9 +5,10 @@
 //! it works on one workspace. An environment with recipients of its own has another key for all that is stored about its nodes.
 
 use super::digest;
+use parking_lot::{Mutex, RwLock};
 use std::collections::HashMap;
 use std::hash::{BuildHasher, RandomState};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, RwLock};
+use std::sync::{Arc, OnceLock};
 use zeroize::Zeroizing;
 
 /// The text in place of a secret that has no digest.
@@ -96,13 +97,13 @@ struct SecretDigest {
 /// Sets the function that finds the key. It is called once, when the first secret needs a digest. If it finds no key,
 /// the process makes a random one. `source` must not decrypt secrets through a vault.
 pub fn set_key_source(source: impl FnOnce() -> Option<DigestKey> + Send + 'static) {
-    *SOURCE.lock().unwrap_or_else(PoisonError::into_inner) = Some(Box::new(source));
+    *SOURCE.lock() = Some(Box::new(source));
 }
 
 /// The key of this run.
 pub fn key() -> &'static DigestKey {
     KEY.get_or_init(|| {
-        let source = SOURCE.lock().unwrap_or_else(PoisonError::into_inner).take();
+        let source = SOURCE.lock().take();
         source.and_then(|source| source()).unwrap_or_else(DigestKey::random)
     })
 }
@@ -149,7 +150,7 @@ fn add(plain: String, public: Option<String>) -> Arc<SecretDigest> {
         return known;
     }
     let digest = Arc::new(SecretDigest { keyed: key().digest(&plain), plain, public });
-    let mut secret = SECRET.write().unwrap_or_else(PoisonError::into_inner);
+    let mut secret = SECRET.write();
     let all = secret.get_or_insert_default();
     for name in [&digest.plain, &digest.keyed].into_iter().filter_map(|digits| digits.as_bytes().first_chunk()) {
         all.insert(*name, digest.clone());
@@ -159,7 +160,7 @@ fn add(plain: String, public: Option<String>) -> Arc<SecretDigest> {
 
 /// The digest of a secret that these 12 or 64 digits belong to.
 fn find(digits: &str) -> Option<Arc<SecretDigest>> {
-    let secret = SECRET.read().unwrap_or_else(PoisonError::into_inner);
+    let secret = SECRET.read();
     let known = secret.as_ref()?.get(digits.as_bytes().first_chunk::<SHORT>()?)?;
     let whole = digits.len() == SHORT || digits == known.plain || digits == known.keyed;
     whole.then(|| known.clone())
@@ -167,7 +168,7 @@ fn find(digits: &str) -> Option<Arc<SecretDigest>> {
 
 /// Returns `text` with the digests of secrets in another form; `None` if it has none.
 pub fn restate(text: &str, form: &DigestForm) -> Option<String> {
-    if SECRET.read().unwrap_or_else(PoisonError::into_inner).is_none() {
+    if SECRET.read().is_none() {
         return None;
     }
     let mut out = String::new();

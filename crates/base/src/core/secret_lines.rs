@@ -2,8 +2,8 @@
 
 use super::secret_names::{is_switch_or_empty, names_secrets, split_at_assignments};
 use super::{FileId, Place, mask::mask_url_passwords};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
-use std::sync::{Mutex, PoisonError};
 
 /// The lines in which a schema expects a secret. This is global like the table of files, since the problems of every
 /// stage can point at them.
@@ -15,12 +15,12 @@ const TAGS: &[&str] = &["!ENC[YWdl", "!LOOKUP ", "!VALUE ", "!FILE ", "!delete"]
 impl Place {
     /// Notes that the line contains a secret in plain text.
     pub fn mark_secret(&self) {
-        MARKED.lock().unwrap_or_else(PoisonError::into_inner).insert((self.file, self.line));
+        MARKED.lock().insert((self.file, self.line));
     }
 
     /// True if the line is marked, or looks like a secret. A file with a syntax error never reaches its schema.
     pub fn may_show_secret(&self) -> bool {
-        if MARKED.lock().unwrap_or_else(PoisonError::into_inner).contains(&(self.file, self.line)) {
+        if MARKED.lock().contains(&(self.file, self.line)) {
             return true;
         }
         let text = self.file.text();

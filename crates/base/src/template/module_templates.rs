@@ -9,8 +9,9 @@ use super::{
 use crate::core::problem::ProblemKind;
 use crate::core::{FileId, PlainValue, Problem, Problems, nearest::find_nearest};
 use minijinja::OutputSpanKind;
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// The settings of suil's own dialect.
 const SPACE: TemplateWhitespace =
@@ -175,7 +176,7 @@ impl ModuleTemplates {
         let template = self.folder.read(name)?.ok_or_else(|| self.missing_template_problem(name))?;
         let first: Option<FileId> = template_header::find_header(&template.file.text()).map(|_| template.file);
         let key = (dialect, first.map(|_| name.to_owned()));
-        let mut engines = self.engines.lock().unwrap_or_else(|e| e.into_inner());
+        let mut engines = self.engines.lock();
         if let Some(engine) = engines.get(&key) {
             return Ok((Arc::clone(engine), template));
         }

@@ -6,9 +6,10 @@ use crate::core::PlainValue;
 use indexmap::IndexMap;
 use minijinja::value::{Enumerator, Object, Value};
 use minijinja::{Error, ErrorKind, State};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeSet;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::Arc;
 
 /// The name under which filters find the [`RenderState`].
 const STATE: &str = "__render";
@@ -76,7 +77,7 @@ impl RenderState {
     }
 
     fn lock(&self) -> MutexGuard<'_, RenderRecord> {
-        self.record.lock().unwrap_or_else(|e| e.into_inner())
+        self.record.lock()
     }
 
     pub fn count_printed(&self, value: &Value) -> Result<(), Error> {

@@ -12,8 +12,9 @@ use crate::core::{FileId, Place, Problem};
 use minijinja::syntax::SyntaxConfig;
 use minijinja::value::Value;
 use minijinja::{Environment, State};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// The file of a template.
 pub struct TemplateFile {
@@ -36,7 +37,7 @@ impl TemplateFolder {
 
     /// Returns `None` if the template does not exist or is outside the folder.
     pub fn read(&self, name: &str) -> Result<Option<Arc<TemplateFile>>, Problem> {
-        let mut known = self.known.lock().unwrap_or_else(|e| e.into_inner());
+        let mut known = self.known.lock();
         if known.contains_key(name) || check_relative_path(name).is_none() {
             return Ok(known.get(name).cloned());
         }
@@ -98,14 +99,14 @@ impl TemplateEngine {
             let Some(template) = folder.read(name).map_err(wrap_problem)? else { return Ok(None) };
             let template = rewrite_template(template.file, dialect, &syntax, &functions, first == Some(template.file));
             let text = template.rewritten.text.to_string();
-            known.lock().unwrap_or_else(|e| e.into_inner()).insert(name.to_owned(), Arc::new(template));
+            known.lock().insert(name.to_owned(), Arc::new(template));
             Ok(Some(text))
         });
         Ok(TemplateEngine { environment, loaded })
     }
 
     pub fn find_loaded(&self, name: &str) -> Option<Arc<LoadedTemplate>> {
-        self.loaded.lock().unwrap_or_else(|e| e.into_inner()).get(name).cloned()
+        self.loaded.lock().get(name).cloned()
     }
 
     /// Converts an error of the engine to a problem with places in the author's texts.
@@ -119,7 +120,7 @@ impl TemplateEngine {
     }
 
     fn find_written_place(&self, place: Place) -> Place {
-        let loaded = self.loaded.lock().unwrap_or_else(|e| e.into_inner());
+        let loaded = self.loaded.lock();
         match loaded.values().find(|template| template.read == place.file && template.read != template.written) {
             Some(one) => one.rewritten.find_written_place(place, one.written, &one.written.text()),
             None => place,

@@ -10,9 +10,10 @@ use crate::store::apply_environments::ApplyEnvironments;
 use crate::store::dispatches::{self, Dispatch, DispatchState};
 use crate::store::github_server::GithubServer;
 use crate::store::run_backend::{BackendAbilities, RunBackend};
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use suil_terraform::store::{StackRunRow, StoreLockAttempt};
 
 /// The part of the work that a job does. Each has other credentials.
@@ -66,11 +67,11 @@ impl JobBackend {
     }
 
     pub fn next_dispatch(&self) -> Option<Dispatch> {
-        self.dispatches.lock().unwrap_or_else(PoisonError::into_inner).pop_front()
+        self.dispatches.lock().pop_front()
     }
 
     pub fn note_elsewhere(&self, run: &str) {
-        self.elsewhere.lock().unwrap_or_else(PoisonError::into_inner).insert(run.to_owned());
+        self.elsewhere.lock().insert(run.to_owned());
     }
 }
 
@@ -104,7 +105,7 @@ impl RunBackend for JobBackend {
     fn start_stacks(&self, server: &GithubServer, _: &Repository, dispatch: &mut Dispatch) -> Result<(), WorkError> {
         dispatch.state = DispatchState::Sent;
         dispatches::update_dispatch(&server.database, dispatch)?;
-        self.dispatches.lock().unwrap_or_else(PoisonError::into_inner).push_back(dispatch.clone());
+        self.dispatches.lock().push_back(dispatch.clone());
         Ok(())
     }
 
@@ -136,7 +137,7 @@ impl RunBackend for JobBackend {
     }
 
     fn is_running_elsewhere(&self, run: &str) -> bool {
-        self.elsewhere.lock().unwrap_or_else(PoisonError::into_inner).contains(run)
+        self.elsewhere.lock().contains(run)
     }
 
     fn write_status(
@@ -146,7 +147,7 @@ impl RunBackend for JobBackend {
         revision: &str,
         status: &Value,
     ) -> Result<(), GithubError> {
-        self.statuses.lock().unwrap_or_else(PoisonError::into_inner).write(server, repo, revision, status)
+        self.statuses.lock().write(server, repo, revision, status)
     }
 
     fn note_refused_check(&self, error: GithubError) {

@@ -4,11 +4,12 @@ use super::rate_limit::{CreationPace, CreationPriority, RateLimit};
 use super::server_settings::{AppSettings, ServerSettings};
 use chrono::{DateTime, TimeDelta, Utc};
 use jsonwebtoken::{Algorithm, EncodingKey, Header};
+use parking_lot::Mutex;
 use pkcs8::{PrivateKeyInfoRef, der::Decode};
 use serde::Serialize;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::output_mask::mask_output;
 use suil_base::core::{Cancellation, CollectMap, Problem, clock};
@@ -111,10 +112,6 @@ struct JsonResponse {
     next: Option<String>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// Reads the private key of an App, in PEM: PKCS#1, as GitHub offers it, or PKCS#8.
 fn parse_app_key(text: &str) -> Option<EncodingKey> {
     let key = ureq::tls::PrivateKey::from_pem(text.as_bytes()).ok()?;
@@ -171,17 +168,17 @@ impl GithubClient {
 
     /// The number of requests by method and status.
     pub fn request_counts(&self) -> BTreeMap<(String, u16), u64> {
-        lock(&self.counts).clone()
+        self.counts.lock().clone()
     }
 
     /// The number of requests that GitHub still allows in this hour, by installation.
     pub fn remaining_requests(&self) -> BTreeMap<i64, u64> {
-        let installations = lock(&self.installations).clone();
-        installations.into_iter().filter_map(|(id, access)| Some((id, lock(&access.limit).remaining?))).collect_map()
+        let installations = self.installations.lock().clone();
+        installations.into_iter().filter_map(|(id, access)| Some((id, access.limit.lock().remaining?))).collect_map()
     }
 
     fn access(&self, installation: i64) -> Arc<InstallationAccess> {
-        lock(&self.installations).entry(installation).or_default().clone()
+        self.installations.lock().entry(installation).or_default().clone()
     }
 
     /// The token with which the App proves its identity. It is used for a minute, since signing is slow.
@@ -196,14 +193,14 @@ impl GithubClient {
             return Err(GithubError::Unsure("a job has no token of an App".to_owned()));
         };
         let now = clock::now().timestamp();
-        if let Some((token, _)) = lock(signed).as_ref().filter(|(_, at)| (0..60).contains(&(now - at))) {
+        if let Some((token, _)) = signed.lock().as_ref().filter(|(_, at)| (0..60).contains(&(now - at))) {
             return Ok(token.to_string());
         }
         // The clocks of both sides may differ.
         let claims = Claims { iat: now - 60, exp: now + 540, iss: id };
         let token = jsonwebtoken::encode(&Header::new(Algorithm::RS256), &claims, key)
             .map_err(|_| GithubError::Unsure("the token of the App cannot be signed".to_owned()))?;
-        *lock(signed) = Some((Zeroizing::new(token.clone()), now));
+        *signed.lock() = Some((Zeroizing::new(token.clone()), now));
         Ok(token)
     }
 
@@ -216,7 +213,7 @@ impl GithubClient {
             return Ok(token.clone());
         }
         let access = self.access(installation);
-        let mut known = lock(&access.token);
+        let mut known = access.token.lock();
         if let Some((token, expires)) = &*known
             && *expires - MARGIN > clock::now()
         {
@@ -322,7 +319,7 @@ impl GithubClient {
     ) -> Result<JsonResponse, GithubError> {
         let access = self.access(installation);
         // Held during a write.
-        let mut pace = (*method != Method::GET).then(|| lock(&access.pace));
+        let mut pace = (*method != Method::GET).then(|| access.pace.lock());
         if *method == Method::POST
             && let Some(until) =
                 pace.as_mut().and_then(|pace| pace.reserve(CreationPriority::of_request(path, body), clock::now()))
@@ -348,10 +345,10 @@ impl GithubClient {
             let response = self.send(method, path, body, Some(&token))?;
             if response.status == 401 && !is_renewed {
                 is_renewed = true;
-                *lock(&access.token) = None;
+                *access.token.lock() = None;
                 continue;
             }
-            let limit = lock(&access.limit).learn(response.status, &response.headers, &response.text, clock::now());
+            let limit = access.limit.lock().learn(response.status, &response.headers, &response.text, clock::now());
             if !limit {
                 return Ok(response);
             }
@@ -362,7 +359,7 @@ impl GithubClient {
     fn wait_for_limit(&self, access: &InstallationAccess) -> Result<(), GithubError> {
         loop {
             let now = clock::now();
-            let Some(until) = lock(&access.limit).until(now) else { return Ok(()) };
+            let Some(until) = access.limit.lock().until(now) else { return Ok(()) };
             let left = (until - now).to_std().unwrap_or_default();
             if left > LONG_WAIT {
                 return Err(GithubError::Limited { until });
@@ -414,7 +411,7 @@ impl GithubClient {
         for _ in 0..=MAX_REDIRECTS {
             let response = self.send_once(method, &address, body, token)?;
             let status = response.status;
-            *lock(&self.counts).entry((method.to_string(), status)).or_default() += 1;
+            *self.counts.lock().entry((method.to_string(), status)).or_default() += 1;
             let target = response.headers.get(header::LOCATION).and_then(|target| target.to_str().ok());
             match target.filter(|_| matches!(status, 301 | 302 | 307 | 308)) {
                 None => return Ok(response),

@@ -3,8 +3,8 @@
 use crate::http::api_response::ApiError;
 use crate::store::github_server::GithubServer;
 use jsonwebtoken::{Algorithm, DecodingKey, Validation};
+use parking_lot::Mutex;
 use serde::Deserialize;
-use std::sync::{Mutex, PoisonError};
 use std::time::{Duration, Instant};
 use suil_base::core::{Problem, clock};
 use suil_base::http::create_agent;
@@ -65,7 +65,7 @@ pub struct IssuerKeys(Mutex<Option<(Instant, Vec<IssuerKey>)>>);
 impl IssuerKeys {
     /// The key with this id. The issuer is asked again if it is unknown.
     fn find(&self, url: &str, id: &str) -> Result<Option<IssuerKey>, Problem> {
-        let mut known = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.0.lock();
         if let Some((at, keys)) = &*known {
             let found = keys.iter().find(|key| key.kid == id).cloned();
             let age = at.elapsed();

@@ -5,10 +5,11 @@ use crate::api::api_client::GithubClient;
 use crate::api::repository::Repository;
 use crate::api::work_error::WorkError;
 use base64::Engine;
+use parking_lot::Mutex;
 use std::collections::{HashMap, VecDeque};
 use std::io;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, TryLockError};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::file_tree::FileTree;
 use suil_base::core::{clock, digest, file};
@@ -40,10 +41,6 @@ struct CloneLocks {
     fetching: Mutex<()>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 /// The name of a branch in the clone. It is one file name, so that `a/b` can follow a deleted `a`.
 pub fn branch_ref(branch: &str) -> String {
     format!("refs/suil/branches/{}", branch.replace('%', "%25").replace('/', "%2F"))
@@ -68,7 +65,7 @@ impl CloneCache {
         let login = base64::engine::general_purpose::STANDARD.encode(format!("x-access-token:{}", token.as_str()));
         let address = format!("{}/{}.git", self.web_url, repo.name);
         let locks = self.locks(repo);
-        let mut opened = lock(&locks.opening);
+        let mut opened = locks.opening.lock();
         let authorization = format!("Basic {login}");
         let clone = match opened.take().filter(|clone| clone.is_open_for(&address, &authorization)) {
             Some(clone) => clone,
@@ -78,7 +75,7 @@ impl CloneCache {
     }
 
     fn locks(&self, repo: &Repository) -> Arc<CloneLocks> {
-        lock(&self.locks).entry(repo.id).or_default().clone()
+        self.locks.lock().entry(repo.id).or_default().clone()
     }
 
     /// Fetches branches, and the heads of pull requests of this repository.
@@ -93,18 +90,11 @@ impl CloneCache {
         pull: Option<i64>,
     ) -> Result<(), WorkError> {
         let locks = self.locks(repo);
-        let begun = clock::instant();
-        let _fetching = loop {
-            match locks.fetching.try_lock() {
-                Ok(free) => break free,
-                Err(TryLockError::Poisoned(free)) => break free.into_inner(),
-                // Workers are few, and other repositories need them, too.
-                Err(TryLockError::WouldBlock) if begun.elapsed() > PATIENCE => {
-                    return Err(WorkError::Early { until: clock::now() + PATIENCE });
-                }
-                Err(TryLockError::WouldBlock) => std::thread::sleep(Duration::from_millis(5)),
-            }
+        // Workers are few, and other repositories need them, too.
+        let Some(_fetching) = locks.fetching.try_lock_for(PATIENCE) else {
+            return Err(WorkError::Early { until: clock::now() + PATIENCE });
         };
+
         let branches = branches.iter().map(|branch| (format!("refs/heads/{branch}"), branch_ref(branch)));
         let pull = pull.map(|number| (format!("refs/pull/{number}/head"), pull_ref(number)));
         let refs: Vec<(String, String)> = branches.chain(pull).collect();
@@ -125,7 +115,7 @@ impl CloneCache {
     ) -> Result<Arc<Graph>, WorkError> {
         let config_id = config.map(|config| digest::sha256(config.0.as_deref().unwrap_or(b"\0"))).unwrap_or_default();
         let id = format!("{} {commit} {config_id}", repo.id);
-        if let Some((_, known)) = lock(&self.graphs).iter().find(|(known, _)| *known == id) {
+        if let Some((_, known)) = self.graphs.lock().iter().find(|(known, _)| *known == id) {
             return Ok(known.clone());
         }
         let is_needed = |path: &str| {
@@ -139,7 +129,7 @@ impl CloneCache {
         let mut graph = graph::scan_revision(&tree, &repo.name, &root, &TreeOptions::default(), &[])?;
         graph.sha = Some(commit.to_owned());
         let graph = Arc::new(graph);
-        let mut graphs = lock(&self.graphs);
+        let mut graphs = self.graphs.lock();
         graphs.push_back((id, graph.clone()));
         while graphs.len() > GRAPHS {
             graphs.pop_front();

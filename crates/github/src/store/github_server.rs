@@ -11,9 +11,10 @@ use crate::api::repository::Repository;
 use crate::api::repository_api::RepositoryApi;
 use crate::api::server_settings::{AppSettings, ServerSettings, open_store_database};
 use chrono::{DateTime, Utc};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicI64};
-use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 use suil_base::core::{Cancellation, Problem, clock};
 use suil_terraform::stacks::SecretRedactor;
@@ -138,22 +139,22 @@ impl GithubServer {
 
     /// Adds one to a count for `/metrics`. `labels` is in the format of Prometheus, without braces.
     pub fn add_to_count(&self, name: &'static str, labels: String) {
-        *self.counts.lock().unwrap_or_else(PoisonError::into_inner).entry((name, labels)).or_default() += 1;
+        *self.counts.lock().entry((name, labels)).or_default() += 1;
     }
 
     /// Records how long the job of a stack took.
     pub fn add_stack_time(&self, mode: StackRunMode, time: Duration) {
-        let mut times = self.stack_times.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut times = self.stack_times.lock();
         let (count, total) = times.entry(mode.word()).or_default();
         (*count, *total) = (*count + 1, *total + time);
     }
 
     pub fn stack_times(&self) -> BTreeMap<&'static str, (u64, Duration)> {
-        self.stack_times.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.stack_times.lock().clone()
     }
 
     pub fn counts(&self) -> BTreeMap<(&'static str, String), u64> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.counts.lock().clone()
     }
 
     pub fn api<'a>(&'a self, repo: &'a Repository) -> RepositoryApi<'a> {

@@ -3,8 +3,8 @@
 use super::queue_job::{QueueJob, WorkScope};
 use super::server_database::{ServerDatabase, wait_for_turn};
 use chrono::{DateTime, TimeDelta, Utc};
+use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeSet;
-use std::sync::{Condvar, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use suil_base::core::{Problem, clock};
 use suil_terraform::store::new_id;
@@ -94,10 +94,6 @@ pub struct WorkQueue {
 
 const COLUMNS: &str = "id, kind, name, subject, payload, tries, due, received, run";
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 fn read_item(row: &SqlRow) -> Result<WorkItem, Problem> {
     Ok(WorkItem {
         id: row.text(0)?,
@@ -178,7 +174,7 @@ impl WorkQueue {
     }
 
     fn notify(&self) {
-        *lock(&self.added) += 1;
+        *self.added.lock() += 1;
         self.wake.notify_all();
     }
 
@@ -189,13 +185,12 @@ impl WorkQueue {
 
     /// The number of additions so far, for [`WorkQueue::wait`].
     pub fn count_additions(&self) -> u64 {
-        *lock(&self.added)
+        *self.added.lock()
     }
 
     /// Waits until there was an addition since `seen`, or until the time is over.
     pub fn wait(&self, seen: u64, longest: Duration) {
-        let added = lock(&self.added);
-        let _ = self.wake.wait_timeout_while(added, longest, |added| *added == seen);
+        self.wake.wait_while_for(&mut self.added.lock(), |added| *added == seen, longest);
     }
 
     /// Shows other processes that this one is alive, and renews its claims.
@@ -205,7 +200,7 @@ impl WorkQueue {
     pub fn renew_lease(&self) -> Result<(), Problem> {
         let until = (clock::now() + LEASE).timestamp_millis();
         self.database.set_value(&format!("process {}", self.process), &until.to_string())?;
-        let working = lock(&self.working).clone();
+        let working = self.working.lock().clone();
         let sql = "UPDATE suil.server_work SET claimed = $1 WHERE id = $2 AND state = 'running'";
         working.iter().try_for_each(|id| self.database.execute(sql, &[clock::now().into(), id.into()]).map(drop))
     }
@@ -252,14 +247,14 @@ impl WorkQueue {
             Ok(Some(item))
         })?;
         Ok(found.map(|item| {
-            lock(&self.working).insert(item.id.clone());
+            self.working.lock().insert(item.id.clone());
             WorkItem { claim, ..item }
         }))
     }
 
     /// Ends the renewal of a claim, since the work is over.
     pub fn release(&self, item: &WorkItem) {
-        lock(&self.working).remove(&item.id);
+        self.working.lock().remove(&item.id);
     }
 
     /// Stores which run an item starts, so that another attempt does not start a second one.

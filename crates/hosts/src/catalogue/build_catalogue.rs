@@ -10,8 +10,9 @@ use super::node_selection::{NodeSelection, SelectedNode, select_nodes};
 use super::node_system::NodeSystem;
 use super::workspace::Workspace;
 use super::yaml_layer::collect_problems;
+use parking_lot::Mutex;
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{OrderBy, Problems, Result, problem};
 
 /// The entries of the selected nodes.
@@ -127,8 +128,7 @@ impl SharedLookups {
     /// # Errors
     /// As [`Catalogue::rebuild`].
     pub fn build_entry(&self, workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry> {
-        let shared =
-            rebuild_entry(workspace, node, system.clone(), &mut self.0.lock().unwrap_or_else(PoisonError::into_inner))?;
+        let shared = rebuild_entry(workspace, node, system.clone(), &mut self.0.lock())?;
         // Only the first entry gets the problems of a shared answer.
         match shared.found.has_broken_answer() {
             true => rebuild_entry(workspace, node, system, &mut LookupCache::default()),

@@ -1,9 +1,10 @@
 //! The facts that data and module code read: those that this run has read, or else those in `facts/`.
 
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use suil_base::core::{PlainValue, Problem, clock, file_tree::TreeBounds};
 use zeroize::Zeroizing;
 
@@ -57,7 +58,7 @@ impl FactStore {
     }
 
     fn lock(&self) -> MutexGuard<'_, RunReadings> {
-        self.run.lock().unwrap_or_else(PoisonError::into_inner)
+        self.run.lock()
     }
 
     fn find_reading(&self, node: &str, module: &str) -> Option<Result<Arc<ModuleFacts>, String>> {
@@ -117,7 +118,7 @@ impl FactStore {
 
     /// The nodes and modules whose stored facts were used so far.
     pub fn list_loaded(&self) -> BTreeSet<(String, String)> {
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.loaded.lock().clone()
     }
 
     pub fn find_failure(&self, node: &str, module: &str) -> Option<String> {
@@ -153,7 +154,7 @@ impl FactStore {
             Problem::new(format!("the facts in `{}` are not valid: {words}", shown.display()))
                 .help(format!("`suil facts --node {node}` reads them again"))
         })?;
-        self.loaded.lock().unwrap_or_else(PoisonError::into_inner).insert((node.to_owned(), module.to_owned()));
+        self.loaded.lock().insert((node.to_owned(), module.to_owned()));
         let timestamp = document.get("timestamp").and_then(PlainValue::as_str).map(str::to_owned);
         let values = document.get("facts").cloned().unwrap_or_default();
         Ok(Some(Arc::new(ModuleFacts { values, timestamp, ..ModuleFacts::default() })))

@@ -11,8 +11,9 @@ use super::node_system::NodeSystem;
 use super::workspace::Workspace;
 use super::yaml_layer::{YamlLayer, collect_problems};
 use merge_cache::MergeCache;
+use parking_lot::Mutex;
 use std::collections::{HashMap, HashSet};
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use suil_base::core::{Problems, Result};
 use suil_base::data::YamlValue;
 
@@ -99,17 +100,17 @@ impl LayerKey {
 
 impl LayerSets {
     pub fn get(&self, workspace: &Workspace, layer_key: &LayerKey) -> Arc<LayerSet> {
-        if let Some(stack) = self.stacks.lock().unwrap_or_else(|e| e.into_inner()).get(layer_key) {
+        if let Some(stack) = self.stacks.lock().get(layer_key) {
             return stack.clone();
         }
         let stack = Arc::new(self.build(workspace, layer_key));
-        self.stacks.lock().unwrap_or_else(|e| e.into_inner()).insert(layer_key.clone(), stack.clone());
+        self.stacks.lock().insert(layer_key.clone(), stack.clone());
         stack
     }
 
     /// Returns the list, shared with all nodes that have the same.
     pub fn share_modules(&self, listed: Vec<String>) -> Arc<[String]> {
-        let mut lists = self.listed.lock().unwrap_or_else(|e| e.into_inner());
+        let mut lists = self.listed.lock();
         if let Some(known) = lists.get(listed.as_slice()) {
             return known.clone();
         }
@@ -164,7 +165,7 @@ impl LayerSets {
             LayerSetStep::Shared(layer) => Some(layer),
             LayerSetStep::OfNode(_) | LayerSetStep::Synced => None,
         });
-        let merged = self.merged.lock().unwrap_or_else(|e| e.into_inner()).merge(&layers.collect::<Vec<_>>());
+        let merged = self.merged.lock().merge(&layers.collect::<Vec<_>>());
         problems.extend(merged.problems);
         let bottom = merged.value;
         LayerSet { layer_key: layer_key.clone(), modules: modules.into(), steps, shared, bottom, problems }

@@ -8,8 +8,9 @@ use super::node_system::{NodeSystem, NodeSystemCache};
 use super::workspace::Workspace;
 use super::workspace_lists::read_names;
 use super::yaml_layer::{YamlLayer, collect_problems};
+use parking_lot::Mutex;
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{Place, Problem, Problems, Result};
 use suil_base::data::{
     ResolvedScalar, TaggedValue, YamlValue, merge_layer,
@@ -51,7 +52,7 @@ impl NodeFiles {
     }
 
     pub fn get(&self, workspace: &Workspace, node: &str) -> Result<Arc<NodeFile>> {
-        let mut cards = self.cards.lock().unwrap_or_else(|e| e.into_inner());
+        let mut cards = self.cards.lock();
         if let Some(node_file) = cards.get(node) {
             return node_file.clone();
         }
@@ -101,13 +102,13 @@ impl NodeFiles {
 
     /// The cached probe of a node.
     pub fn probe(&self, workspace: &Workspace, node: &str) -> Result<NodeSystem, Problem> {
-        let mut probes = self.probes.lock().unwrap_or_else(|e| e.into_inner());
+        let mut probes = self.probes.lock();
         probes.read(workspace.root(), node)
     }
 
     /// The warnings about the cached probes that have been read.
     pub fn probe_warnings(&self) -> Problems {
-        self.probes.lock().unwrap_or_else(|e| e.into_inner()).warnings()
+        self.probes.lock().warnings()
     }
 }
 

@@ -3,9 +3,10 @@
 use super::jinja_in_data::explain_unquoted_jinja;
 use super::layer_keys::{self, YamlLayerKind};
 use crate::library::{ModuleDir, ModuleLibrary};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use suil_base::core::{Problem, Problems, Result, file_tree::FileTree};
 use suil_base::data::{self, TaggedValue};
 
@@ -110,7 +111,7 @@ impl YamlLayerCache {
     }
 
     fn load_once(&self, path: &str, read: impl FnOnce(u32) -> LoadedLayer) -> LoadedLayer {
-        let mut loaded = self.loaded.lock().unwrap_or_else(|e| e.into_inner());
+        let mut loaded = self.loaded.lock();
         if let Some(known) = loaded.get(path) {
             return known.clone();
         }
@@ -134,7 +135,7 @@ impl YamlLayerCache {
 
     /// The parsed file of the other revision, if it has the same path and text.
     fn find_parsed(&self, path: &str, bytes: &[u8]) -> Option<TaggedValue> {
-        let beside = self.beside.as_ref()?.lock().unwrap_or_else(|e| e.into_inner());
+        let beside = self.beside.as_ref()?.lock();
         let Ok(Some(layer)) = beside.get(path)? else { return None };
         let same = layer.whole.place.file.text().as_bytes() == bytes;
         same.then(|| layer.whole.clone())

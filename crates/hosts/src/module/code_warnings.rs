@@ -1,7 +1,7 @@
 //! Warnings of a module's code and templates on one node.
 
 use super::{ModuleConfig, mask_problems};
-use std::sync::Mutex;
+use parking_lot::Mutex;
 use suil_base::core::{Place, Problems};
 
 /// The warnings of all calls with one config.
@@ -22,19 +22,19 @@ impl Clone for CodeWarnings {
 impl ModuleConfig {
     /// The warnings of the functions that were called with this config, each once.
     pub fn list_warnings(&self) -> Problems {
-        self.warnings.given.lock().unwrap_or_else(|e| e.into_inner()).clone()
+        self.warnings.given.lock().clone()
     }
 
     pub(super) fn add_reached_todo(&self, place: Option<Place>) {
-        self.warnings.reached_todos.lock().unwrap_or_else(|e| e.into_inner()).push(place);
+        self.warnings.reached_todos.lock().push(place);
     }
 
     pub(super) fn list_reached_todos(&self) -> Vec<Option<Place>> {
-        self.warnings.reached_todos.lock().unwrap_or_else(|e| e.into_inner()).clone()
+        self.warnings.reached_todos.lock().clone()
     }
 
     pub(crate) fn add_warnings(&self, warnings: Problems) {
-        let mut known = self.warnings.given.lock().unwrap_or_else(|e| e.into_inner());
+        let mut known = self.warnings.given.lock();
         for warning in mask_problems(warnings, self) {
             if !known.contains(&warning) {
                 known.push(warning);

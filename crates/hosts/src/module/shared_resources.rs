@@ -3,8 +3,9 @@
 
 use super::ModuleConfig;
 use super::interpreter::ConfigRead;
+use parking_lot::RwLock;
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Arc, PoisonError, RwLock};
+use std::sync::Arc;
 
 /// Enough for a few roles or systems, each with its two trials of secrets.
 const MOST_RESULTS: usize = 16;
@@ -26,7 +27,7 @@ struct SharedResult<T> {
 
 impl<T: Clone> SharedResults<T> {
     pub fn find(&self, module: &str, config: &ModuleConfig) -> Option<Vec<T>> {
-        let results = self.0.read().unwrap_or_else(PoisonError::into_inner);
+        let results = self.0.read();
         let fits =
             |result: &&SharedResult<T>| result.reads.iter().all(|read| read.agrees(module, [&result.config, config]));
         Some(results.iter().find(fits).filter(|_| config.revealed && config.is_complete)?.items.clone())
@@ -37,7 +38,7 @@ impl<T: Clone> SharedResults<T> {
             return;
         }
 
-        let mut results = self.0.write().unwrap_or_else(PoisonError::into_inner);
+        let mut results = self.0.write();
         results.push_front(SharedResult { config: config.clone(), reads, items: items.to_vec() });
         results.truncate(MOST_RESULTS);
     }

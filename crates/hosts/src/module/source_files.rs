@@ -1,10 +1,10 @@
 //! The files of a module on the disk. Each file is read once for all nodes, and again only after a change.
 
 use crate::resource::FileContent;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::HashMap;
 use std::fs::{self, File, Metadata};
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use suil_base::core::{FileStamp, digest, file, parallel_map::parallel_map_in_chunks};
 use suil_base::template::ModuleFiles;
 
@@ -113,7 +113,7 @@ impl SourceFiles {
     }
 
     fn lock(&self) -> MutexGuard<'_, ContentsByPath> {
-        self.by_path.lock().unwrap_or_else(PoisonError::into_inner)
+        self.by_path.lock()
     }
 }
 

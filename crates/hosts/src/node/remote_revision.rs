@@ -2,10 +2,11 @@
 
 use super::LocalCommand;
 use crate::resource::RemoteRevision;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::io::Write;
 use std::path::Path;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::shell;
 use tokio::sync::OnceCell;
@@ -27,10 +28,7 @@ impl RevisionCache {
     /// Git is missing, or cannot read the repository; the message is git's.
     pub async fn list_refs(&self, remote: &RemoteRevision) -> Result<String, String> {
         let key = (remote.repo.clone(), remote.revision.clone());
-        let answer = match self.answers.lock() {
-            Ok(mut answers) => answers.entry(key).or_default().clone(),
-            Err(_) => Arc::default(),
-        };
+        let answer = self.answers.lock().entry(key).or_default().clone();
         answer.get_or_init(|| ask_repository(remote)).await.clone()
     }
 }

@@ -1,8 +1,9 @@
 //! The content of a file that suil writes to a node.
 
 use super::ControlDownload;
+use parking_lot::Mutex;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, OnceLock, Weak};
 use suil_base::core::digest;
 
 /// The content of a file on a node.
@@ -71,7 +72,7 @@ fn share_equal_content(content: Arc<HashedBytes>) -> Arc<HashedBytes> {
         return content;
     }
 
-    let mut recent = RECENT.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut recent = RECENT.lock();
     if let Some(known) = recent.iter().filter_map(Weak::upgrade).find(|known| known.bytes == content.bytes) {
         return known;
     }

@@ -2,11 +2,12 @@
 
 use super::TerraformTool;
 use super::logged_start::log_start;
+use parking_lot::Mutex;
 use semver::{Version, VersionReq};
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::process::Stdio;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use suil_base::core::{CollectMap, Problem};
 
 pub struct InstalledTools {
@@ -80,7 +81,7 @@ impl InstalledProgram {
     fn ask_version_in(&self, folder: &Path) -> Option<Version> {
         // The output folder of a layer may not exist yet.
         let folder = folder.ancestors().find(|folder| folder.is_dir())?;
-        let mut known = self.versions_in_path.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.versions_in_path.lock();
         known.entry(folder.to_owned()).or_insert_with(|| ask_version(&TerraformTool::new(self.name), folder)).clone()
     }
 

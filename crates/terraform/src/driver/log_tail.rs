@@ -75,8 +75,8 @@ pub fn read_truncated(path: &Path, limit: usize) -> Result<Vec<u8>, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use parking_lot::Mutex;
     use std::fs::OpenOptions;
-    use std::sync::Mutex;
 
     #[test]
     fn lines_are_told_whole_and_long_ones_in_parts() {
@@ -90,7 +90,7 @@ mod tests {
             std::io::Write::write_all(&mut file, part.as_bytes()).expect("written");
             lines.read_new_lines(&heard);
         }
-        let heard = heard.into_inner().expect("no panic");
+        let heard = heard.into_inner();
         assert_eq!(heard, ["a", "", "bc", &long, "", &long, "y"]);
     }
 }

@@ -96,9 +96,9 @@ impl TerraformObserver for () {}
 
 /// Stores the lines, for tests.
 #[cfg(test)]
-impl TerraformObserver for std::sync::Mutex<Vec<String>> {
+impl TerraformObserver for parking_lot::Mutex<Vec<String>> {
     fn line(&self, line: &str) {
-        self.lock().expect("no panic").push(line.to_owned());
+        self.lock().push(line.to_owned());
     }
 }
 
@@ -282,7 +282,7 @@ fn wait_for_exit(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use std::sync::Mutex;
+    use parking_lot::Mutex;
 
     fn job<'a>(logs: &'a Path, script: &str) -> TerraformCommand<'a> {
         TerraformCommand {
@@ -306,7 +306,7 @@ mod tests {
         let ended =
             sh.script(logs.path(), &job(logs.path(), script), &Cancellation::default(), &heard).expect("it runs");
         assert_eq!((ended.code, ended.stderr.as_slice(), ended.interrupted), (3, b"bad\n".as_slice(), false));
-        let heard = heard.into_inner().expect("no panic");
+        let heard = heard.into_inner();
         assert_eq!((heard.len(), heard.first().map(String::as_str)), (101, Some("hello")));
         let text = String::from_utf8(ended.stdout).expect("UTF-8");
         assert!(text.starts_with("hello\n1\n") && text.ends_with("\n100\n") && text.contains("bytes are left out"));

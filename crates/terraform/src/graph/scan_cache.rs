@@ -3,8 +3,9 @@
 use super::terraform_folder::TerraformFile;
 use super::tree_listing::{ListedFolder, TreeListing, TreeReader};
 use super::{GraphWarning, WarningCode};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{FileStamp, digest::sha256};
 
 /// A file whose digest is known until its stamp changes.
@@ -37,13 +38,13 @@ impl ScanCache {
         ScanCache { known, before, seen: Mutex::default() }
     }
 
-    fn lock_scanned_files(&self) -> std::sync::MutexGuard<'_, ScannedFiles> {
-        self.seen.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock_scanned_files(&self) -> parking_lot::MutexGuard<'_, ScannedFiles> {
+        self.seen.lock()
     }
 
     /// The files that the scan used.
     pub fn into_scanned_files(self) -> ScannedFiles {
-        self.seen.into_inner().unwrap_or_else(PoisonError::into_inner)
+        self.seen.into_inner()
     }
 
     fn mark(files: &TreeReader, listing: &TreeListing, path: &str) -> Option<FileStamp> {

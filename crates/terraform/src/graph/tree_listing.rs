@@ -2,12 +2,12 @@
 
 use super::repository_paths::RepositoryPaths;
 use super::stack_key;
+use parking_lot::{Condvar, Mutex};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::fs;
 use std::io;
 use std::path::{Path, PathBuf};
-use std::sync::{Condvar, Mutex, PoisonError};
 use suil_base::core::parallel_map::{count_cores, parallel_map_in_chunks};
 use suil_base::core::{DirHandle, FileStamp, OrderBy, Problem, Problems, Result, ScanTime, file, file_tree::FileTree};
 
@@ -299,7 +299,7 @@ fn list_folders(root: &Path, open: Vec<String>, output: Option<&str>, filter: St
                 Ok(folder) => found.push((path, folder)),
                 Err(e) => problems.push(Problem::io("list", display_path(&path), &e)),
             }
-            let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut shared = shared.lock();
             shared.open.append(&mut below);
             shared.working -= 1;
             drop(shared);
@@ -328,7 +328,7 @@ struct FolderQueue {
 
 /// Returns the next folder to list; `None` if none is left and no thread can find another.
 fn take_folder(shared: &Mutex<FolderQueue>, more: &Condvar) -> Option<String> {
-    let mut shared = shared.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut shared = shared.lock();
     loop {
         if let Some(path) = shared.open.pop() {
             shared.working += 1;
@@ -338,7 +338,7 @@ fn take_folder(shared: &Mutex<FolderQueue>, more: &Condvar) -> Option<String> {
             more.notify_all();
             return None;
         }
-        shared = more.wait(shared).unwrap_or_else(PoisonError::into_inner);
+        more.wait(&mut shared);
     }
 }
 

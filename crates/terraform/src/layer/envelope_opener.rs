@@ -2,8 +2,9 @@
 
 use super::layer_variables::LayerVariables;
 use crate::layer::envelope::{EnvelopeKeys, dedup_problems, is_age_marker, is_envelope};
+use parking_lot::Mutex;
 use std::collections::HashSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{JsonValue, Mask, Problems, Result};
 
 /// The private keys of a run, and the mask to which decrypted values are added.
@@ -73,7 +74,7 @@ impl EnvelopeOpener {
                 collect_envelopes(&variable.value, &mut left);
                 left.iter().for_each(|envelope| self.mask.add(envelope));
                 if !tolerant {
-                    closed.lock().unwrap_or_else(PoisonError::into_inner).extend(left.into_iter().map(str::to_owned));
+                    closed.lock().extend(left.into_iter().map(str::to_owned));
                 }
             }
         }
@@ -83,7 +84,7 @@ impl EnvelopeOpener {
 
     /// The number of envelopes that stayed encrypted although a render needs their values.
     pub fn count_closed(&self) -> usize {
-        self.closed.as_ref().map_or(0, |closed| closed.lock().unwrap_or_else(PoisonError::into_inner).len())
+        self.closed.as_ref().map_or(0, |closed| closed.lock().len())
     }
 }
 

@@ -4,9 +4,10 @@ use super::layer_resolver::{LayerResolver, ResolverNotes};
 use super::remote_state::LayerChain;
 use super::render_layer::{BuiltLayer, build_with_resolver};
 use super::{RenderContext, StackLayer};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::Result;
 use suil_base::template::layer_template::{JinjaAnswer, JinjaResolver, LayerReference, NodeLookup};
 
@@ -41,7 +42,7 @@ pub fn inspect_layer(context: &Arc<RenderContext>, layer: &StackLayer) -> LayerI
     };
     let recorder = Arc::new(DependencyRecorder { asked, seen: Mutex::default() });
     let built = build_with_resolver(context, layer, recorder.clone(), &notes);
-    let seen = recorder.seen.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let seen = recorder.seen.lock().clone();
     LayerInspection { built, seen }
 }
 
@@ -53,7 +54,7 @@ struct DependencyRecorder {
 
 impl DependencyRecorder {
     fn note(&self, note: impl FnOnce(&mut TemplateDependencies)) {
-        note(&mut self.seen.lock().unwrap_or_else(PoisonError::into_inner));
+        note(&mut self.seen.lock());
     }
 
     fn state(&self, name: &str, target: &LayerReference) -> Result<JinjaAnswer, String> {

@@ -3,8 +3,9 @@
 use super::remote_state::{LayerChain, StateReadError, StateValue, error_lines};
 use super::stack_layer::{LayerName, has_layer};
 use super::{NodeLookupResult, RenderContext, StackLayer};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{CollectMap, JsonValue, Problem, digest};
 use suil_base::template::layer_template::{JinjaAnswer, JinjaResolver, LayerReference, NodeLookup};
 
@@ -94,11 +95,11 @@ impl ResolverNotes {
 
     /// The values that all templates looked for in states.
     pub fn list_state_reads(&self) -> Vec<StateRead> {
-        self.reads.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.reads.lock().clone()
     }
 
     fn lock(&self) -> MutexGuard<'_, TemplateNotes> {
-        self.template.lock().unwrap_or_else(PoisonError::into_inner)
+        self.template.lock()
     }
 }
 
@@ -140,7 +141,7 @@ impl LayerResolver {
             _ => None,
         };
         let read = StateRead { stack: other.key(), name: name.to_owned(), is_output, is_absent, digest };
-        self.notes.reads.lock().unwrap_or_else(PoisonError::into_inner).push(read);
+        self.notes.reads.lock().push(read);
         match found {
             Ok(StateValue::Value { value, secrets }) => Ok(self.answer(value, &secrets)),
             Ok(StateValue::Absent(_)) if self.notes.accepts_absent => Ok(JinjaAnswer::Value("".into())),

@@ -7,10 +7,11 @@ use super::remote_state::{LayerChain, RemoteStateReader, StateCache, StateReadEr
 use super::source_tree::{SourceEntryKind, SourceTree};
 use super::{LayerSettingsReader, NodeLookupSource, OutputEntries, OutputEntry, StackLayer, TreeOptions};
 use crate::layer::envelope::EnvelopeKeys;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::ffi::OsStr;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{JsonValue, Mask, Problem, Problems, Result, file_tree::FileTree, problem::ProblemKind, shell};
 use suil_base::git::{GitIndex, GitRepository};
 
@@ -177,14 +178,14 @@ impl RenderContext {
     /// # Errors
     /// A file cannot be read, or an envelope cannot be decrypted.
     pub fn plain_variables(&self, layer: &StackLayer) -> Result<OpenedVariables> {
-        if let Some(found) = self.plain.lock().unwrap_or_else(PoisonError::into_inner).get(&layer.path) {
+        if let Some(found) = self.plain.lock().get(&layer.path) {
             return found.clone();
         }
         let found = super::variable_levels::merge_plain_files(self, layer).and_then(|mut variables| {
             let opened = self.secrets.open(&mut variables, false)?;
             Ok((Arc::new(variables), opened))
         });
-        self.plain.lock().unwrap_or_else(PoisonError::into_inner).insert(layer.path.clone(), found.clone());
+        self.plain.lock().insert(layer.path.clone(), found.clone());
         found
     }
 

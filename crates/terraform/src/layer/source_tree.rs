@@ -4,6 +4,7 @@
 use super::render_settings::{self, RenderSettings};
 use super::stack_layer::to_relative_path;
 use crate::hcl::{self, HclVariable};
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::ffi::OsString;
 use std::fs;
@@ -11,7 +12,7 @@ use std::io::Error;
 use std::io::ErrorKind::{InvalidData, NotFound};
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{
     FileId, OrderBy, Problem, Problems, Result, file,
     file_tree::{FileTree, TreeBounds},
@@ -29,7 +30,7 @@ impl<T: Clone> OnceMap<T> {
 
     fn get(&self, path: &Path, find: impl FnOnce() -> Result<T>) -> Result<T> {
         let slot = {
-            let mut slots = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut slots = self.0.lock();
             match slots.get(path) {
                 Some(slot) => Arc::clone(slot),
                 None => Arc::clone(slots.entry(path.to_owned()).or_default()),

@@ -12,9 +12,9 @@ use super::state_identity::PossibleHeirs;
 use super::{TerraformSession, TerraformStack};
 use crate::graph::Stack;
 use crate::store::{StackPhase, StackRunMode, StackState};
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
 use suil_base::core::{OrderBy, Problem, clock, problem::ProblemKind};
 
 /// The largest number of resources and of stacks in a message.
@@ -138,7 +138,7 @@ impl StackRun<'_> {
                 }
                 Err(problem) => Err(problem.clone()),
             };
-            let mut found = found.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut found = found.lock();
             former.iter().for_each(|former| found.heirs.entry(former.key.clone()).or_default().add(former, &node.key));
             match state {
                 Ok(state) => drop(found.read.insert(node.key.clone(), ManagedResources::read(&state))),
@@ -152,7 +152,7 @@ impl StackRun<'_> {
         let stop = || self.environment.cancellation.is_requested();
         let order = TaskOrder::new(vec![Vec::new(); stacks.len()]);
         run_tasks(&order, &BTreeSet::new(), self.concurrency, &stop, &work, &|_, _| {});
-        let mut found = found.into_inner().unwrap_or_else(PoisonError::into_inner);
+        let mut found = found.into_inner();
         found.unread.order_by(|a, b| a.stack.key.cmp(&b.stack.key));
         found
     }

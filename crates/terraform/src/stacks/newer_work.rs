@@ -9,9 +9,10 @@ use super::tree_checkout::TreeCheckout;
 use super::{PlanSummary, StackEnvironment, TerraformStack};
 use crate::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FILE, stack_key};
 use crate::store::{AppliedInputs, ApplyEnd, LastApply, Store};
+use parking_lot::Mutex;
 use std::cell::OnceCell;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 use suil_base::core::{Problem, clock, problem::ProblemKind};
 use suil_base::git::{GitRepository, MainBranch, WorkPresence};
@@ -32,7 +33,7 @@ struct LastFetch {
 
 impl FetchedMain {
     fn get(&self, git: &GitRepository) -> Option<MainBranch> {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = self.0.lock();
         last.take_if(|fetch| fetch.time.elapsed() > FETCH_VALIDITY);
 
         let fetch = || {

@@ -2,9 +2,9 @@
 
 use super::stack_run::{PhaseResult, StackRun};
 use crate::store::{self, AuditAction, LostStoreLock, StackRunMode, StackState};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, PoisonError};
 use suil_base::core::{Problem, clock, problem::ProblemKind};
 
 /// The locks of a run.
@@ -28,12 +28,12 @@ impl RunLocks {
     }
 
     fn reported(&self) -> BTreeSet<String> {
-        self.lost.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.lost.lock().clone()
     }
 
     /// The locks in `lost` that have not been reported yet.
     fn take_unreported(&self, lost: Vec<LostStoreLock>) -> Vec<LostStoreLock> {
-        let mut known = self.lost.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.lost.lock();
         lost.into_iter().filter(|one| known.insert(one.stack.clone())).collect()
     }
 }

@@ -1,8 +1,8 @@
 //! Runs tasks on threads, in the order that the rules of a run allow.
 
 use super::rules::{RunProgress, TaskOrder, TaskResult, TaskStatus};
+use parking_lot::{Condvar, Mutex};
 use std::collections::BTreeSet;
-use std::sync::{Condvar, Mutex, PoisonError};
 
 /// How many tasks run at once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -28,7 +28,7 @@ pub fn run_tasks(
     settled.iter().for_each(|at| drop(progress.end(*at, TaskResult::Done)));
     // The progress, and the number of running tasks.
     let (shared, ended) = (Mutex::new((progress, 0_usize)), Condvar::new());
-    let lock = || shared.lock().unwrap_or_else(PoisonError::into_inner);
+    let lock = || shared.lock();
     let worker = || {
         let mut state = lock();
         loop {
@@ -47,8 +47,11 @@ pub fn run_tasks(
                     followers.into_iter().for_each(|after| blocked(after, at));
                     state = lock();
                 }
-                None if state.1 == 0 => return ended.notify_all(),
-                None => state = ended.wait(state).unwrap_or_else(PoisonError::into_inner),
+                None if state.1 == 0 => {
+                    ended.notify_all();
+                    return;
+                }
+                None => ended.wait(&mut state),
             }
         }
     };
@@ -74,11 +77,11 @@ mod tests {
     fn done(concurrency: Concurrency, fails: &[usize]) -> (Vec<TaskStatus>, Vec<usize>) {
         let begun = Mutex::new(Vec::new());
         let work = |at| {
-            begun.lock().expect("no panic").push(at);
+            begun.lock().push(at);
             if fails.contains(&at) { TaskResult::Failed } else { TaskResult::Done }
         };
         let fates = run_tasks(&order(), &BTreeSet::new(), concurrency, &|| false, &work, &|_, _| {});
-        (fates, begun.into_inner().expect("no panic"))
+        (fates, begun.into_inner())
     }
 
     const ONE: Concurrency = Concurrency { parallel: 1, barrier: false };
@@ -135,14 +138,14 @@ mod tests {
         let begun = Mutex::new(Vec::new());
         let stop = AtomicBool::new(false);
         let work = |at| {
-            begun.lock().expect("no panic").push(at);
+            begun.lock().push(at);
             if at == 3 {
                 stop.store(true, Ordering::SeqCst);
             }
             TaskResult::Done
         };
         let fates = run_tasks(&order(), &[0, 1].into(), ONE, &|| stop.load(Ordering::SeqCst), &work, &|_, _| {});
-        assert_eq!(begun.into_inner().expect("no panic"), [3]);
+        assert_eq!(begun.into_inner(), [3]);
         assert_eq!(
             fates,
             [
@@ -178,11 +181,11 @@ mod tests {
         let order = order().reversed();
         let begun = Mutex::new(Vec::new());
         let work = |at| {
-            begun.lock().expect("no panic").push(at);
+            begun.lock().push(at);
             TaskResult::Done
         };
         run_tasks(&order, &BTreeSet::new(), ONE, &|| false, &work, &|_, _| {});
-        assert_eq!(begun.into_inner().expect("no panic"), [4, 2, 3, 0, 1, 5]);
+        assert_eq!(begun.into_inner(), [4, 2, 3, 0, 1, 5]);
     }
 
     #[test]

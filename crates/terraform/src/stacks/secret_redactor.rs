@@ -8,10 +8,11 @@ pub(super) use replaced_secrets::list_texts;
 
 use super::plan_json::list_changes;
 use crate::driver::secret_names::{ADDRESS, COVER};
+use parking_lot::RwLock;
 use regex::{Captures, Regex};
 use serde_json::Value;
 use std::collections::HashSet;
-use std::sync::{Arc, LazyLock, PoisonError, RwLock};
+use std::sync::{Arc, LazyLock};
 use suil_base::core::secret_names::{SECRET_NAMES, is_secret_variable, names_secrets};
 use suil_base::core::secret_shapes::{TOKEN_HEADS, cover_tokens};
 use suil_base::core::{Mask, SubstringSet, secret_forms::list_secret_forms};
@@ -69,7 +70,7 @@ impl SecretRedactor {
     pub fn add(&self, value: &str) {
         let text = value.trim();
         let plain = ["true", "false", "null", "none", "default"].iter().any(|word| text.eq_ignore_ascii_case(word));
-        let mut known = self.known.write().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.known.write();
         let KnownSecrets { values, forms, substrings } = &mut *known;
         if plain || text.chars().count() < SHORTEST || values.len() >= MOST || !values.insert(text.to_owned()) {
             return;
@@ -118,7 +119,7 @@ impl SecretRedactor {
         if suspect {
             out = secret_blocks::redact_blocks(out);
         }
-        let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+        let known = self.known.read();
         if let Some(covered) = known.substrings.replace(&out, &known.forms, String::as_str, |_| COVER) {
             out = covered;
         }
@@ -232,7 +233,7 @@ impl SecretRedactor {
             }
             Value::Number(number) => {
                 let text = number.to_string();
-                let known = self.known.read().unwrap_or_else(PoisonError::into_inner);
+                let known = self.known.read();
                 if known.values.contains(&text) {
                     *value = Value::String(COVER.to_owned());
                 }

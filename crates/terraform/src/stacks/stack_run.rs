@@ -21,9 +21,10 @@ use crate::store::{
     StackState, StackStatusRow, Store,
 };
 use chrono::{DateTime, Utc};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{CollectMap, Problem, Problems, Result, clock, problem::ProblemKind};
 
 /// A run over a set of stacks.
@@ -140,19 +141,19 @@ impl StackRun<'_> {
 
     /// The status of every stack.
     pub fn statuses(&self) -> Vec<StackStatus> {
-        self.statuses.lock().unwrap_or_else(PoisonError::into_inner).clone()
+        self.statuses.lock().clone()
     }
 
     /// The problems of the stacks in order, and those that do not belong to a stack.
     pub fn problems(&self) -> Problems {
         let mut all: Problems = self.statuses().into_iter().flat_map(|status| status.problems).collect();
-        all.extend(self.problems.lock().unwrap_or_else(PoisonError::into_inner).clone());
+        all.extend(self.problems.lock().clone());
         all
     }
 
     /// The same without the warnings that an earlier call has returned.
     pub fn report_problems(&self) -> Problems {
-        let mut reported = self.reported.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut reported = self.reported.lock();
         let mut problems = self.problems();
         problems.retain(|problem| problem.kind != ProblemKind::Warning || !reported.contains(problem));
         reported.extend(problems.iter().cloned());
@@ -160,17 +161,17 @@ impl StackRun<'_> {
     }
 
     pub(super) fn add_problem(&self, problem: Problem) {
-        self.problems.lock().unwrap_or_else(PoisonError::into_inner).push(problem);
+        self.problems.lock().push(problem);
     }
 
     pub(super) fn status(&self, at: usize) -> StackStatus {
-        let stands = self.statuses.lock().unwrap_or_else(PoisonError::into_inner);
+        let stands = self.statuses.lock();
         stands.get(at).cloned().unwrap_or_else(|| StackStatus::new(new_status_row(self.set, at, &self.run.id)))
     }
 
     /// Changes the status of a stack, and returns the new one.
     pub(super) fn update_status(&self, at: usize, change: impl FnOnce(&mut StackStatus)) -> StackStatus {
-        let mut stands = self.statuses.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut stands = self.statuses.lock();
         match stands.get_mut(at) {
             Some(status) => {
                 change(status);

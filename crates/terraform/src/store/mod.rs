@@ -34,9 +34,10 @@ pub use store_server::StoreServer;
 
 use chrono::{DateTime, TimeDelta, Utc};
 use database_store::DatabaseStore;
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::Problem;
 use tree_store::TreeStore;
 use uuid::{ContextV7, NoContext, Timestamp, Uuid};
@@ -179,7 +180,7 @@ pub fn new_id() -> String {
     static ORDER: Mutex<ContextV7> = Mutex::new(ContextV7::new());
     let now = suil_base::core::clock::now();
     let seconds = u64::try_from(now.timestamp()).unwrap_or(0);
-    let order = ORDER.lock().unwrap_or_else(PoisonError::into_inner);
+    let order = ORDER.lock();
     Uuid::new_v7(Timestamp::from_unix(&*order, seconds, now.timestamp_subsec_nanos())).to_string()
 }
 

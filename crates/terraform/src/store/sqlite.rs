@@ -3,6 +3,7 @@
 use super::database_store::DatabaseStore;
 use super::sql::{SqlDatabase, SqlError, SqlRow, SqlTransaction, SqlValue, TransactionBody, WriteMode};
 use super::{StoreLookup, store_schema};
+use parking_lot::Mutex;
 use rusqlite::types::{Assign, ValueRef};
 use rusqlite::{Connection, ErrorCode, OpenFlags, ToSql, params_from_iter};
 use rustix::fs::Access;
@@ -10,7 +11,7 @@ use std::fs::{File, OpenOptions};
 use std::io::ErrorKind;
 use std::os::unix::fs::{MetadataExt, OpenOptionsExt};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Problem, file};
 
@@ -219,7 +220,7 @@ impl SqliteDatabase {
     }
 
     fn transaction(&self, work: &mut dyn FnMut(&Connection) -> Result<(), SqlError>) -> Result<(), Problem> {
-        let connection = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
+        let connection = self.connection.lock();
         let told = |e: rusqlite::Error| to_sql_error(&self.place, &e).problem();
         // A transaction that takes the write lock at once never has to give way to another one halfway.
         connection.execute_batch("BEGIN IMMEDIATE").map_err(told)?;
@@ -288,7 +289,7 @@ impl SqlDatabase for SqliteDatabase {
     }
 
     fn read(&self, work: &mut TransactionBody<'_>) -> Result<(), Problem> {
-        let connection = self.connection.lock().unwrap_or_else(PoisonError::into_inner);
+        let connection = self.connection.lock();
         work(&mut SqliteTransaction { place: &self.place, connection: &connection }).map_err(SqlError::problem)
     }
 

@@ -1,9 +1,10 @@
 //! Lists the versions of modules in registries, with Terraform's registry protocol.
 
 use super::https_client::{HttpsClient, Url};
+use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashMap;
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use suil_base::core::Problem;
 
 /// The default registry, for sources without a host.
@@ -45,7 +46,7 @@ impl<'a> RegistryClient<'a> {
 
     /// Returns the address at which a host lists modules.
     fn find_modules_url(&self, host: &str) -> Result<Url, Problem> {
-        if let Some(known) = self.hosts.lock().unwrap_or_else(PoisonError::into_inner).get(host) {
+        if let Some(known) = self.hosts.lock().get(host) {
             return Ok(known.clone());
         }
         let here = Url::new(host, "/.well-known/terraform.json");
@@ -55,7 +56,7 @@ impl<'a> RegistryClient<'a> {
         let url = url.ok_or_else(|| {
             Problem::new(format!("`{host}` is not a module registry: `{here}` has no module address"))
         })?;
-        self.hosts.lock().unwrap_or_else(PoisonError::into_inner).insert(host.to_owned(), url.clone());
+        self.hosts.lock().insert(host.to_owned(), url.clone());
         Ok(url)
     }
 

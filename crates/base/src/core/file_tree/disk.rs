@@ -2,10 +2,11 @@
 
 use super::{FileTree, TreeBounds};
 use crate::core::file;
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::{fs, io};
 
 /// The folder of a workspace.
@@ -39,12 +40,12 @@ impl FileTree for DiskTree {
     fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         let real_path = self.resolve(path)?;
         let content = file::read(&real_path)?;
-        self.read_files.lock().unwrap_or_else(PoisonError::into_inner).insert(real_path);
+        self.read_files.lock().insert(real_path);
         Ok(content)
     }
 
     fn list_read_files(&self) -> Vec<PathBuf> {
-        self.read_files.lock().unwrap_or_else(PoisonError::into_inner).iter().cloned().collect()
+        self.read_files.lock().iter().cloned().collect()
     }
 
     fn entries(&self, path: &str) -> io::Result<Vec<(String, bool)>> {

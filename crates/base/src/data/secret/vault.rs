@@ -4,8 +4,9 @@ use super::{DecryptFailure, Plaintext, SecretKeys, decrypt};
 use crate::core::{Mask, Place, Problem};
 use crate::data::Ciphertext;
 use crate::data::yaml_value::{StoredSecret, TextPart};
+use parking_lot::RwLock;
 use std::collections::{BTreeSet, HashMap};
-use std::sync::{Arc, RwLock};
+use std::sync::Arc;
 
 /// Shown in the public config for a secret if there is no key.
 pub const NO_KEY: &str = "secret (no key)";
@@ -88,7 +89,7 @@ impl Vault {
     }
 
     pub fn has_revealed(&self) -> bool {
-        !self.open.read().unwrap_or_else(|e| e.into_inner()).is_empty()
+        !self.open.read().is_empty()
     }
 
     pub fn mask(&self) -> &Mask {
@@ -125,7 +126,7 @@ impl Vault {
             self.mask.add(&String::from_utf8_lossy(plaintext.as_bytes()));
         }
 
-        let mut open = self.open.write().unwrap_or_else(|e| e.into_inner());
+        let mut open = self.open.write();
         Ok(open.entry(cipher.base64.clone()).or_insert(plaintext).clone())
     }
 
@@ -169,7 +170,7 @@ impl Vault {
     }
 
     fn find_opened(&self, cipher: &Ciphertext) -> Option<Arc<Plaintext>> {
-        self.open.read().unwrap_or_else(|e| e.into_inner()).get(&cipher.base64).cloned()
+        self.open.read().get(&cipher.base64).cloned()
     }
 }
 

@@ -5,7 +5,8 @@ use super::filter_call::{is_list, refuse};
 use indexmap::IndexMap;
 use minijinja::value::{Enumerator, Object, ObjectRepr, Value, ValueKind};
 use minijinja::{Error, ErrorKind, State};
-use std::sync::{Arc, Mutex, MutexGuard};
+use parking_lot::Mutex;
+use std::sync::Arc;
 
 #[derive(Debug)]
 struct MutableList(Mutex<Vec<Value>>);
@@ -23,10 +24,6 @@ pub fn make_mutable(value: Value) -> Result<Value, Error> {
 
 fn list_pairs(mapping: &Value) -> Result<Vec<(Value, Value)>, Error> {
     mapping.try_iter()?.map(|key| mapping.get_item(&key).map(|item| (key, item))).collect()
-}
-
-fn lock<T>(items: &Mutex<T>) -> MutexGuard<'_, T> {
-    items.lock().unwrap_or_else(|e| e.into_inner())
 }
 
 /// Refuses a value that would make `target` contain itself. Each part of the value costs a step.
@@ -49,30 +46,30 @@ impl Object for MutableList {
     }
 
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
-        lock(&self.0).get(key.as_usize()?).cloned()
+        self.0.lock().get(key.as_usize()?).cloned()
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {
-        Enumerator::Seq(lock(&self.0).len())
+        Enumerator::Seq(self.0.lock().len())
     }
 
     fn call_method(self: &Arc<Self>, state: &mut State<'_, '_>, method: &str, args: &[Value]) -> Result<Value, Error> {
         let check = |value: &Value| check_added(state, &**self, value, 0);
         match (method, args) {
-            ("append", [item]) => check(item).map(|()| lock(&self.0).push(item.clone()))?,
+            ("append", [item]) => check(item).map(|()| self.0.lock().push(item.clone()))?,
             ("extend", [items]) if is_list(items) => {
                 check(items)?;
                 let items: Vec<Value> = items.try_iter()?.collect();
-                lock(&self.0).extend(items);
+                self.0.lock().extend(items);
             }
             ("insert", [at, item]) => {
                 check(item)?;
-                let (at, mut items) = (usize::try_from(at.clone())?, lock(&self.0));
+                let (at, mut items) = (usize::try_from(at.clone())?, self.0.lock());
                 let at = at.min(items.len());
                 items.insert(at, item.clone());
             }
-            ("pop", []) => return lock(&self.0).pop().ok_or_else(|| refuse("the list is empty")),
-            ("copy", []) => return Ok(lock(&self.0).clone().into()),
+            ("pop", []) => return self.0.lock().pop().ok_or_else(|| refuse("the list is empty")),
+            ("copy", []) => return Ok(self.0.lock().clone().into()),
             _ => return Err(Error::from(ErrorKind::UnknownMethod)),
         }
         Ok(Value::from(()))
@@ -82,11 +79,11 @@ impl Object for MutableList {
 impl Object for MutableMapping {
     fn get_value(self: &Arc<Self>, key: &Value) -> Option<Value> {
         // Only a scalar is a key. Hashing another one could lock this mapping again.
-        key.as_object().is_none().then(|| lock(&self.0).get(key).cloned())?
+        key.as_object().is_none().then(|| self.0.lock().get(key).cloned())?
     }
 
     fn enumerate(self: &Arc<Self>) -> Enumerator {
-        Enumerator::Values(lock(&self.0).keys().cloned().collect())
+        Enumerator::Values(self.0.lock().keys().cloned().collect())
     }
 
     fn call_method(self: &Arc<Self>, state: &mut State<'_, '_>, method: &str, args: &[Value]) -> Result<Value, Error> {
@@ -97,10 +94,10 @@ impl Object for MutableMapping {
                 if pairs.iter().any(|(key, _)| key.as_object().is_some()) {
                     return Err(refuse("`update` needs strings or numbers as keys"));
                 }
-                lock(&self.0).extend(pairs);
+                self.0.lock().extend(pairs);
                 Ok(Value::from(()))
             }
-            ("copy", []) => Ok(Value::from_pairs(lock(&self.0).clone())),
+            ("copy", []) => Ok(Value::from_pairs(self.0.lock().clone())),
             _ => Err(Error::from(ErrorKind::UnknownMethod)),
         }
     }

@@ -5,8 +5,9 @@ use super::magic_variables::{FACTS, find_variable};
 use crate::core::PlainValue;
 use crate::template::{to_template_value, unknown_names};
 use minijinja::value::{Value, ValueKind};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// Applies an operator such as `| basename` or `is version` to the first argument. Returns `None` if it rejects the arguments.
 pub fn apply_operator(
@@ -23,8 +24,7 @@ pub fn apply_operator(
     }
     let text = format!("{{{{ a0 {operator}({}) }}}}", arguments.join(", "));
     let compile = |text: &String| VariableTemplate::new(text).map(Arc::new);
-    let template =
-        COMPILED.lock().unwrap_or_else(PoisonError::into_inner).entry(text).or_insert_with_key(compile).clone();
+    let template = COMPILED.lock().entry(text).or_insert_with_key(compile).clone();
     template?.evaluate(&vars).value
 }
 

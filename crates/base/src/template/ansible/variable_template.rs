@@ -5,9 +5,10 @@ use crate::template::render_context::{RenderContext, RenderState};
 use crate::template::template_engine::{TemplateEngine, TemplateFolder};
 use crate::template::{ModuleFiles, RenderRequest, TemplateDialect};
 use minijinja::value::{Object, Value};
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// The compiled text of a variable.
 pub struct VariableTemplate {
@@ -69,7 +70,7 @@ impl VariableTemplate {
             }
             other => other,
         });
-        let mut missing = std::mem::take(&mut *context.missing.lock().unwrap_or_else(|e| e.into_inner()));
+        let mut missing = std::mem::take(&mut *context.missing.lock());
         missing.retain(|name| environment.globals().all(|(function, _)| function != name));
         VariableEvaluation { value, missing }
     }
@@ -103,7 +104,7 @@ impl Object for RecordingContext {
                 return found;
             }
         }
-        self.missing.lock().unwrap_or_else(|e| e.into_inner()).insert(name.to_owned());
+        self.missing.lock().insert(name.to_owned());
         None
     }
 }

@@ -22,9 +22,10 @@ use crate::template::{TemplateWhitespace, build_environment, template_error};
 use indexmap::IndexMap;
 use minijinja::value::{Object, ObjectRepr, Value as Jin};
 use minijinja::{Environment, ErrorKind};
+use parking_lot::Mutex;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 
 /// The layer that a template refers to. Fields that are `None` were not given: then stack and environment are those of
 /// the layer that asks, and there is no sub-environment or instance. At least one of the four is given.
@@ -121,7 +122,7 @@ impl JinjaEngine {
             .environment
             .template_from_named_str(&name, &dialect.text)
             .and_then(|template| template.render(context.clone()));
-        let missed = self.undefined.lock().unwrap_or_else(|e| e.into_inner()).remove(&name).unwrap_or_default();
+        let missed = self.undefined.lock().remove(&name).unwrap_or_default();
         found.map_err(|error| {
             // The text that the engine read replaces the file, so that the message has a place in it.
             let read = FileId::new(file.path(), &*dialect.text);

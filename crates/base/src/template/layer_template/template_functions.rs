@@ -9,9 +9,10 @@ use crate::template::{filter, print_value, python_text, template_error};
 use indexmap::IndexMap;
 use minijinja::value::{Kwargs, Rest, Value};
 use minijinja::{Environment, Error, ErrorKind, State};
+use parking_lot::Mutex;
 use sha2::Digest;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 /// The names that are functions and no filters.
 pub const NAMES: [&str; 13] = [
@@ -108,7 +109,7 @@ type NullReaders = Arc<Mutex<BTreeSet<String>>>;
 
 fn refuse_printed_nulls(environment: &mut Environment<'static>, null_readers: NullReaders) {
     environment.set_formatter(move |out, state, value| {
-        if value.is_none() && null_readers.lock().unwrap_or_else(PoisonError::into_inner).contains(state.name()) {
+        if value.is_none() && null_readers.lock().contains(state.name()) {
             return Err(new_error(
                 "this value is null, and would become the text `None`; write `{{ … | tohcl }}` without quotes",
             ));
@@ -169,7 +170,7 @@ fn add_layer_query(
         let name = require_text(function, what, &name)?;
         let found = ask(&*resolver, &name, &target).map_err(|words| new_error(format!("`{function}`: {words}")))?;
         if function != "variable" && matches!(&found, JinjaAnswer::Value(value) if has_null(value)) {
-            null_readers.lock().unwrap_or_else(PoisonError::into_inner).insert(state.name().to_owned());
+            null_readers.lock().insert(state.name().to_owned());
         }
         Ok(to_value_or_undefined(state, &missed, name, found))
     });
@@ -181,7 +182,7 @@ fn to_value_or_undefined(state: &State, undefined: &UndefinedNames, name: String
         JinjaAnswer::Value(found) => jinja_value::to_jinja_value(found),
         JinjaAnswer::Unknown => super::unknown_value::new_unknown_value(),
         JinjaAnswer::Absent(words) => {
-            let mut missed = undefined.lock().unwrap_or_else(|e| e.into_inner());
+            let mut missed = undefined.lock();
             missed.entry(state.name().to_owned()).or_default().push((name, words));
             Value::UNDEFINED
         }

@@ -2,8 +2,9 @@
 
 use super::template_call::list_null_keys;
 use crate::module::ModuleConfig;
+use parking_lot::Mutex;
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::PlainValue;
 
 pub const HEADER_KEY: &str = "suil";
@@ -36,7 +37,7 @@ pub struct ConfigReads(Arc<Mutex<BTreeSet<ConfigRead>>>);
 
 impl ConfigReads {
     pub fn add(&self, read: ConfigRead) {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(read);
+        self.0.lock().insert(read);
     }
 
     /// Adds a value of the module's own config.
@@ -48,12 +49,12 @@ impl ConfigReads {
     pub fn ignore<T>(&self, action: impl FnOnce() -> T) -> T {
         let earlier = self.take();
         let result = action();
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = earlier;
+        *self.0.lock() = earlier;
         result
     }
 
     pub fn take(&self) -> BTreeSet<ConfigRead> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut self.0.lock())
     }
 }
 

@@ -6,10 +6,10 @@ use super::guarded_source::AddedColumns;
 use super::todo_calls::TodoCall;
 use super::{limit, size_guard};
 use crate::module::is_stock_place;
+use parking_lot::Mutex;
 use starlark::any::ProvidesStaticType;
 use starlark::codemap::FileSpan;
 use std::collections::BTreeMap;
-use std::sync::Mutex;
 use suil_base::core::{FileId, Place, Problem, ProblemSubject, Problems};
 
 /// The compiled texts of a module, by their path in messages.
@@ -24,26 +24,26 @@ pub struct StarlarkSources {
 impl StarlarkSources {
     /// Adds a text, if it is new.
     pub fn add(&self, shown: &str, text: &str) -> FileId {
-        let mut known = self.files.lock().unwrap_or_else(|e| e.into_inner());
+        let mut known = self.files.lock();
         *known.entry(shown.to_owned()).or_insert_with(|| FileId::new(shown, text))
     }
 
     /// Adds the inserted columns of a file.
     pub fn add_columns(&self, shown: &str, added: AddedColumns) {
-        self.added.lock().unwrap_or_else(|e| e.into_inner()).insert(shown.to_owned(), added);
+        self.added.lock().insert(shown.to_owned(), added);
     }
 
     pub fn add_todos(&self, shown: &str, calls: Vec<TodoCall>) {
-        self.todos.lock().unwrap_or_else(|e| e.into_inner()).insert(shown.to_owned(), calls);
+        self.todos.lock().insert(shown.to_owned(), calls);
     }
 
     pub fn list_todos(&self) -> Vec<TodoCall> {
-        self.todos.lock().unwrap_or_else(|e| e.into_inner()).values().flatten().cloned().collect()
+        self.todos.lock().values().flatten().cloned().collect()
     }
 
     /// The place of `def <function>(` in a text, for problems with the result of the function.
     pub fn definition(&self, shown: &str, function: &str) -> Option<Place> {
-        let file = *self.files.lock().unwrap_or_else(|e| e.into_inner()).get(shown)?;
+        let file = *self.files.lock().get(shown)?;
         let start = format!("def {function}(");
         let line = file.text().lines().position(|line| line.starts_with(&start))?;
         Some(Place { file, line: line as u32 + 1, column: 5, width: function.chars().count() as u32 })
@@ -51,7 +51,7 @@ impl StarlarkSources {
 
     /// The names in quotes with which the texts call a function, sorted.
     pub fn list_first_arguments(&self, function: &str) -> Vec<String> {
-        let (files, call) = (self.files.lock().unwrap_or_else(|e| e.into_inner()), format!("{function}("));
+        let (files, call) = (self.files.lock(), format!("{function}("));
         let mut names = std::collections::BTreeSet::new();
         for text in files.values().map(|file| file.text()) {
             let quoted = text.split(&call).skip(1).filter_map(|rest| rest.trim_start().strip_prefix(['"', '\'']));
@@ -66,14 +66,14 @@ impl StarlarkSources {
     }
 
     pub fn has_text(&self, text: &str) -> bool {
-        self.files.lock().unwrap_or_else(|e| e.into_inner()).values().any(|file| file.text().contains(text))
+        self.files.lock().values().any(|file| file.text().contains(text))
     }
 
     /// The place of a span.
     pub fn place(&self, span: &FileSpan) -> Option<Place> {
-        let file = *self.files.lock().unwrap_or_else(|e| e.into_inner()).get(span.filename())?;
+        let file = *self.files.lock().get(span.filename())?;
         let at = span.resolve_span();
-        let added = self.added.lock().unwrap_or_else(|e| e.into_inner());
+        let added = self.added.lock();
         let column = |line: usize, column: usize| match added.get(span.filename()) {
             Some(added) => added.original_column(line, column),
             None => column,

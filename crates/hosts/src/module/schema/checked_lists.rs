@@ -1,6 +1,7 @@
 //! Remembers the long lists that have passed one rule of a schema, so that a lookup over all nodes is checked only once.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use parking_lot::Mutex;
+use std::sync::{Arc, Weak};
 use suil_base::core::{PlainList, PlainValue};
 use suil_base::data::YamlValue;
 
@@ -20,7 +21,7 @@ pub struct CheckedLists(Mutex<Vec<CheckedList>>);
 
 impl CheckedLists {
     pub fn find(&self, source: &Arc<Vec<YamlValue>>) -> Option<PlainList> {
-        let lists = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let lists = self.0.lock();
         lists.iter().find(|list| list.source.as_ptr() == Arc::as_ptr(source)).map(|list| list.items.clone())
     }
 
@@ -28,7 +29,7 @@ impl CheckedLists {
     pub fn share(&self, source: &Arc<Vec<YamlValue>>, items: Vec<PlainValue>) -> PlainList {
         let items = PlainList::Shared(Arc::new(items));
 
-        let mut lists = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut lists = self.0.lock();
         lists.retain(|list| list.source.strong_count() > 0);
         lists.insert(0, CheckedList { source: Arc::downgrade(source), items: items.clone() });
         lists.truncate(MOST_LISTS);

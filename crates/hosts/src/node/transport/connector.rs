@@ -3,10 +3,11 @@
 use crate::node::session::session_context::SessionLog;
 use crate::node::session::text_limit;
 use crate::node::{HostKey, NodeFailure, NodeFailureReason, NodeTarget, SessionContext};
+use parking_lot::Mutex;
 use std::future::Future;
 use std::pin::Pin;
+use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex};
 use suil_base::core::{Mask, Problem};
 use tokio::io::{AsyncRead, AsyncWrite};
 use tokio::sync::Notify;
@@ -104,7 +105,7 @@ impl StderrTail {
     /// Adds text. False if the limit is exceeded: then nothing more should be read.
     pub fn add(&self, bytes: &[u8]) -> bool {
         self.log.write(&self.node, &self.mask.apply(&String::from_utf8_lossy(bytes)));
-        let mut said = self.said.lock().unwrap_or_else(|e| e.into_inner());
+        let mut said = self.said.lock();
         said.extend_from_slice(bytes);
         if said.len() > KEPT {
             let cut = said.len() - KEPT;
@@ -140,7 +141,7 @@ impl StderrTail {
     }
 
     pub fn text(&self) -> String {
-        let said = self.said.lock().unwrap_or_else(|e| e.into_inner());
+        let said = self.said.lock();
         self.mask.apply(&String::from_utf8_lossy(&said))
     }
 }

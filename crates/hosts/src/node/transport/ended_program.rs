@@ -1,7 +1,7 @@
 //! Ends the programs of the transport `exec` after their session. Most end when their input is closed.
 
+use parking_lot::Mutex;
 use rustix::process::{Pid, Signal, kill_process_group};
-use std::sync::{Mutex, PoisonError};
 use std::thread::JoinHandle;
 use std::time::Duration;
 use suil_base::core::clock;
@@ -26,7 +26,7 @@ pub(crate) fn end_program(mut child: Child) {
             has_ended(&mut child);
         }
     });
-    WAITING.lock().unwrap_or_else(PoisonError::into_inner).extend(thread);
+    WAITING.lock().extend(thread);
 }
 
 /// Waits until a program has ended, or the time is over.
@@ -43,7 +43,7 @@ fn has_ended(child: &mut Child) -> bool {
 
 /// Waits for the programs of all ended sessions, up to two seconds for each.
 pub fn wait_for_ended_programs() {
-    let threads = std::mem::take(&mut *WAITING.lock().unwrap_or_else(PoisonError::into_inner));
+    let threads = std::mem::take(&mut *WAITING.lock());
     for thread in threads {
         let _ = thread.join();
     }

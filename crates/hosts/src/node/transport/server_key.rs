@@ -6,8 +6,9 @@ use super::known_hosts::{KnownHostKeys, KnownHostLine, format_host_name};
 use crate::node::{HostKey, NodeFailure, NodeFailureReason, NodeTarget};
 use ::russh::Preferred;
 use ::russh::keys::ssh_key::{Algorithm, PublicKey};
+use parking_lot::Mutex;
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex};
+use std::sync::Arc;
 use suil_base::core::{OrderBy, Problem};
 
 /// The known keys of one server, and the result of checking its key. Shared with the handler of russh.
@@ -78,7 +79,7 @@ impl ServerKeyCheck {
             status => status,
         };
         let accepted = matches!(status, ServerKeyStatus::Known);
-        *self.status.lock().unwrap_or_else(|e| e.into_inner()) = Some(status);
+        *self.status.lock() = Some(status);
         accepted
     }
 
@@ -116,7 +117,7 @@ impl ServerKeyCheck {
 
     /// The failure if the key was not accepted.
     pub fn explain_refusal(&self, target: &NodeTarget) -> Option<NodeFailure> {
-        let status = self.status.lock().unwrap_or_else(|e| e.into_inner()).clone()?;
+        let status = self.status.lock().clone()?;
         match status {
             ServerKeyStatus::Known => None,
             ServerKeyStatus::NotSaved(problem) => Some(NodeFailure::new(target, NodeFailureReason::Local, problem)),
@@ -139,7 +140,7 @@ impl ServerKeyCheck {
 
     /// The unknown key that the server presented.
     pub fn unknown_key(&self, target: &NodeTarget) -> Option<HostKey> {
-        let status = self.status.lock().unwrap_or_else(|e| e.into_inner()).clone()?;
+        let status = self.status.lock().clone()?;
         let ServerKeyStatus::Unknown(key) = status else { return None };
         let (kind, fingerprint) = describe_key(&key)?;
         let (lines, file) = (self.format_line(&key)?, self.file.clone()?);

@@ -5,8 +5,9 @@ use super::{
     WorkspaceIdentity, build_node_key, escape_word, unescape_word,
 };
 use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, ResourceId};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 
 const LIST_FACT: &str = "managed";
 const TRIGGERS_FACT: &str = "owed";
@@ -49,7 +50,7 @@ impl NodeMemory {
     pub fn read(facts: &Facts) -> Arc<NodeMemory> {
         let answers = [LIST_FACT, TRIGGERS_FACT, UNPROVEN_FACT].into_iter().flat_map(|kind| list_answers(facts, kind));
 
-        let mut cache = facts.memory_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut cache = facts.memory_cache.0.lock();
         if let Some(cached) = &*cache
             && cached.has_answers(answers.clone())
         {

@@ -5,8 +5,8 @@ use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
 use crate::plan::ActionCode;
 use crate::run::node_outcome::NodeOutcome;
 use crate::run::observer::{HostRunEvent, HostRunObserver};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
 
 /// The output of each node so far.
 #[derive(Debug, Default)]
@@ -22,7 +22,7 @@ struct NodeOutput {
 
 impl HostRunObserver for CommandReplies {
     fn event(&self, event: &HostRunEvent<'_>) {
-        let mut nodes = self.nodes.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut nodes = self.nodes.lock();
         match event {
             HostRunEvent::Printed { node, operation, output } => {
                 let own = &mut nodes.entry((*node).to_owned()).or_default().output;
@@ -60,7 +60,7 @@ impl HostRunObserver for CommandReplies {
 impl CommandReplies {
     /// The reply of each node, in the order of `outcomes`.
     pub fn take(&self, outcomes: &[(String, NodeOutcome)]) -> Vec<CommandReply> {
-        let mut nodes = std::mem::take(&mut *self.nodes.lock().unwrap_or_else(PoisonError::into_inner));
+        let mut nodes = std::mem::take(&mut *self.nodes.lock());
         let mut reply = |(node, outcome): &(String, NodeOutcome)| {
             let NodeOutput { output, seconds } = nodes.remove(node).unwrap_or_default();
             let problem = outcome.problems().first().map(|problem| Box::new((*problem).clone()));

@@ -15,8 +15,9 @@ use crate::run::node::lock;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::planned_node::PlannedUndo;
 use crate::run::{HostRunner, NodeOutcome, PlannedRun};
+use parking_lot::Mutex;
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{Advice, OrderBy, Problem, Problems};
 
 /// The run that an undo takes back.
@@ -111,10 +112,7 @@ async fn plan_undo(
         markers.push(RunMarker { number: u64::MAX, reason: MarkerReason::Reverted, started: *started, id: id.clone() });
     }
     markers.order_by_key(|marker| std::cmp::Reverse(marker.number));
-    newest_runs
-        .lock()
-        .unwrap_or_else(PoisonError::into_inner)
-        .insert(node.to_owned(), NewestRun { undoable, later: markers });
+    newest_runs.lock().insert(node.to_owned(), NewestRun { undoable, later: markers });
 
     let Some(plan) = found else { return Ok(None) };
     let later = runs.first().filter(|newest| choice.run.is_some() && **newest != plan.summary.run);
@@ -237,7 +235,7 @@ impl HostRunner {
         meant: &UndoChoice,
         newest_runs: &NewestRuns,
     ) -> Problems {
-        let newest_runs = std::mem::take(&mut *newest_runs.lock().unwrap_or_else(PoisonError::into_inner));
+        let newest_runs = std::mem::take(&mut *newest_runs.lock());
         let unread: Vec<&str> = planned_run
             .nodes
             .iter()

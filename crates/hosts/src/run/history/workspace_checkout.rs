@@ -3,9 +3,10 @@
 use crate::catalogue::{NodeEntry, Workspace, is_digest_key_file};
 use crate::plan::node_memory::{AppliedRun, WorkspaceIdentity};
 use crate::run::record::git_commit::read_commit;
+use parking_lot::Mutex;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Mutex, OnceLock, PoisonError};
+use std::sync::OnceLock;
 use suil_base::core::digest;
 use suil_base::git::{CheckoutState, GitRepository, WorkPresence, is_workspace_path};
 
@@ -107,7 +108,7 @@ impl WorkspaceCheckout {
         let (repository, usual_state) = self.git()?;
         let files = self.list_further_files(entry, workspace);
 
-        let mut states = self.further_states.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut states = self.further_states.lock();
         let build_state = |files: &Vec<String>| {
             let mut state = usual_state.clone();
             repository.add_read_files(&mut state, files);
@@ -119,7 +120,7 @@ impl WorkspaceCheckout {
     }
 
     fn list_further_files(&self, entry: &NodeEntry, workspace: &Workspace) -> Vec<String> {
-        let mut known = self.further_files.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut known = self.further_files.lock();
         let resolve = |path: &String| workspace.resolve_links(path).filter(|real| !is_workspace_path(real));
 
         let read_files = workspace.list_read_files(entry).into_iter();
@@ -147,7 +148,7 @@ impl WorkspaceCheckout {
         let applied = run.git.as_ref()?;
         let key = format!("{} {applied:?}", run.workspace.clone);
 
-        let mut presences = self.presences.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut presences = self.presences.lock();
         Some(*presences.entry(key).or_insert_with(|| self.ask_git_for(applied, &run.workspace)))
     }
 
@@ -173,7 +174,7 @@ impl WorkspaceCheckout {
         let commit = &run.git.as_ref()?.commit;
         let (repository, _) = self.git()?;
 
-        let mut distances = self.distances.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut distances = self.distances.lock();
         *distances.entry(commit.clone()).or_insert_with(|| repository.count_distance(commit))
     }
 

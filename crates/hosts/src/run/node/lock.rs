@@ -5,8 +5,8 @@ use crate::node::{NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::node_memory::NodeHold;
 use crate::run::HostRunner;
 use crate::run::observer::HostRunEvent;
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::BTreeSet;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 use suil_base::core::clock;
 
@@ -21,7 +21,7 @@ const PAUSE: Duration = Duration::from_millis(500);
 static OWN_HOLDERS: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
 
 fn own_holders() -> MutexGuard<'static, BTreeSet<String>> {
-    OWN_HOLDERS.lock().unwrap_or_else(PoisonError::into_inner)
+    OWN_HOLDERS.lock()
 }
 
 /// Locks a node before it is changed. The lock ends with the session. True if another run may have changed the node

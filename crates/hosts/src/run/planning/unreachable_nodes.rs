@@ -5,8 +5,8 @@ use crate::catalogue::Workspace;
 use crate::node::{NodeFailure, NodeTarget};
 use crate::plan::RolloutLimits;
 use crate::run::{HostRunner, NodeOutcome};
+use parking_lot::{Mutex, MutexGuard};
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
 use suil_base::core::{Problem, problem::ProblemKind};
 
 /// The failures of the nodes that did not answer in this round, by name and address.
@@ -15,7 +15,7 @@ pub struct UnreachableNodes(Mutex<HashMap<(String, String), NodeFailure>>);
 
 impl UnreachableNodes {
     fn lock(&self) -> MutexGuard<'_, HashMap<(String, String), NodeFailure>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub(crate) fn find(&self, target: &NodeTarget) -> Option<NodeFailure> {

@@ -2,9 +2,10 @@
 
 use crate::catalogue::{SecretStore, SecretStores, Workspace};
 use crate::node::secret_program::{SecretProgramFailure, run_secret_program};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 use suil_base::core::{PlainValue, Problem, clock, duration::format_duration, shell};
 use suil_base::data::secret::{Plaintext, SecretFetcher};
@@ -49,10 +50,10 @@ impl StoreReader {
 
     fn read(&self, store: &SecretStore, secret: &StoredSecret) -> FetchResult {
         let terminal = self.terminal.as_ref().filter(|_| store.prompts);
-        let _turn = terminal.map(|terminal| terminal.lock().unwrap_or_else(PoisonError::into_inner));
+        let _turn = terminal.map(|terminal| terminal.lock());
 
         let words = store.build_command(secret);
-        let silent_stores = || self.silent_stores.lock().unwrap_or_else(PoisonError::into_inner);
+        let silent_stores = || self.silent_stores.lock();
         let is_silent = silent_stores().contains(&secret.store);
         let output = match is_silent {
             true => Err(SecretProgramFailure::TimedOut),
@@ -103,8 +104,7 @@ fn read_json_field(document: &str, field: &str) -> Option<Zeroizing<String>> {
 impl SecretFetcher for StoreReader {
     fn fetch(&self, secret: &StoredSecret) -> FetchResult {
         let store = self.stores.find(secret)?;
-        let result =
-            self.results.lock().unwrap_or_else(PoisonError::into_inner).entry(secret.clone()).or_default().clone();
+        let result = self.results.lock().entry(secret.clone()).or_default().clone();
         result.get_or_init(|| self.read(store, secret)).clone()
     }
 
@@ -114,7 +114,7 @@ impl SecretFetcher for StoreReader {
             // The node that needs the secret reports a failure.
             let _ = self.fetch(secret);
 
-            let (count, shown_at) = &mut *progress.lock().unwrap_or_else(PoisonError::into_inner);
+            let (count, shown_at) = &mut *progress.lock();
             *count += 1;
             if clock::instant() >= *shown_at + PROGRESS_INTERVAL && *count < secrets.len() {
                 *shown_at = clock::instant();
@@ -130,7 +130,7 @@ impl SecretFetcher for StoreReader {
 
         let thread_count = PARALLEL_READS.min(together.len());
         let waiting = Mutex::new(together.into_iter());
-        let take_next = || waiting.lock().unwrap_or_else(PoisonError::into_inner).next();
+        let take_next = || waiting.lock().next();
         std::thread::scope(|scope| {
             for _ in 0..thread_count {
                 scope.spawn(|| std::iter::from_fn(take_next).for_each(read));

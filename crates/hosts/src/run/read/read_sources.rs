@@ -7,8 +7,9 @@ use crate::plan::{DesiredState, ModuleFilter};
 use crate::run::for_each_node::NodeResult;
 use crate::run::record::facts_folder::FactsFolder;
 use crate::run::{HostRunContext, HostRunner, build_target};
+use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{Problem, Problems};
 
 /// The sessions that are kept for the plans of their nodes, so that a node is logged in to once.
@@ -17,7 +18,7 @@ pub struct IdleSessions(Mutex<HashMap<String, ParkedSession>>);
 
 impl IdleSessions {
     pub(crate) fn take(&self, node: &str) -> Option<NodeSession> {
-        match self.0.lock().unwrap_or_else(PoisonError::into_inner).remove(node)? {
+        match self.0.lock().remove(node)? {
             ParkedSession::Open(session, _) => Some(*session),
             ParkedSession::Closed(_) => None,
         }
@@ -25,12 +26,12 @@ impl IdleSessions {
 
     async fn add(&self, session: NodeSession) {
         let (node, parked) = (session.node().to_owned(), session.park().await);
-        self.0.lock().unwrap_or_else(PoisonError::into_inner).insert(node, parked);
+        self.0.lock().insert(node, parked);
     }
 
     /// Ends the sessions of the nodes that were not planned.
     pub async fn close(&self) {
-        let sessions = std::mem::take(&mut *self.0.lock().unwrap_or_else(PoisonError::into_inner));
+        let sessions = std::mem::take(&mut *self.0.lock());
         for end in sessions.into_values().map(|session| tokio::spawn(session.close())).collect::<Vec<_>>() {
             let _ = end.await;
         }
@@ -76,7 +77,7 @@ impl SourceRequests {
 
     /// The requests that have failed while their nodes lacked facts, and these facts; `None` if that is none.
     pub fn take_blocked(&self) -> Option<(SourceRequests, Vec<FactSource>)> {
-        let blocked = std::mem::take(&mut *self.blocked.lock().unwrap_or_else(PoisonError::into_inner));
+        let blocked = std::mem::take(&mut *self.blocked.lock());
         let (mut again, mut facts) = (SourceRequests { by_node: BTreeMap::new(), ..self.clone() }, Vec::new());
         for BlockedReading { node, module, needed } in blocked {
             again.by_node.entry(node).or_default().insert(module);
@@ -188,7 +189,7 @@ async fn read_modules(
             let needed: Vec<FactSource> = entry.list_unread_facts().cloned().collect();
             if !needed.is_empty() {
                 let blocked = BlockedReading { node: node.clone(), module: module.clone(), needed };
-                requests.blocked.lock().unwrap_or_else(PoisonError::into_inner).push(blocked);
+                requests.blocked.lock().push(blocked);
             }
         }
         wanted.retain(|name| *name != module);

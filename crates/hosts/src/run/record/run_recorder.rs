@@ -9,12 +9,13 @@ use crate::run::RunMode;
 use crate::run::node_outcome::{NodeOutcome, OUTCOME_NAMES};
 use crate::run::observer::{HostRunEvent, HostRunObserver};
 use chrono::{DateTime, Utc};
+use parking_lot::Mutex;
 use std::fs;
 use std::io::BufWriter;
 use std::io::Write;
 use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, OnceLock};
+use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_lock::FileLock};
 
@@ -197,8 +198,7 @@ impl RunRecorder {
         let first = [("event", PlainValue::from("end")), ("at", ended.clone())];
         self.append(&first.into_iter().chain(figures.clone()).collect());
         let first = [("version", PlainValue::Int(VERSION)), ("ended", ended)];
-        let beside: PlainValue =
-            self.beside.lock().iter().flat_map(|beside| beside.iter()).map(PlainValue::from).collect();
+        let beside: PlainValue = self.beside.lock().iter().map(PlainValue::from).collect();
         let head: PlainValue = first.into_iter().chain(figures).chain([("problems", beside)]).collect();
         if let Err(problem) = self.write_summary(&head, outcomes) {
             self.report_failure(problem);
@@ -240,7 +240,7 @@ impl RunRecorder {
     /// written is skipped.
     fn append(&self, line: &PlainValue) {
         let line = self.mask.apply_to_plain_value(line).to_json_line() + "\n";
-        let written = self.events.lock().map_or(Ok(()), |mut log| log.append(&line));
+        let written = self.events.lock().append(&line);
         if let Err(error) = written {
             self.report_failure(Problem::io("write", &self.folder.join("events.jsonl"), &error));
         }
@@ -257,10 +257,8 @@ impl RunRecorder {
 
 impl HostRunObserver for RunRecorder {
     fn event(&self, event: &HostRunEvent<'_>) {
-        if let HostRunEvent::Hook { ended: Some((_, Some(problem), _)), .. } = event
-            && let Ok(mut beside) = self.beside.lock()
-        {
-            beside.push((*problem).to_owned());
+        if let HostRunEvent::Hook { ended: Some((_, Some(problem), _)), .. } = event {
+            self.beside.lock().push((*problem).to_owned());
         }
         if !matches!(
             event,

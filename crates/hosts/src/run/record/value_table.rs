@@ -1,9 +1,10 @@
 //! Keeps the configs of many nodes with each equal part once: in memory, and in `configs.jsonl` of a large record.
 
+use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{DefaultHasher, Hash, Hasher};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError, Weak};
+use std::sync::{Arc, Weak};
 use suil_base::core::{Mask, PlainList, PlainValue};
 
 /// A value with more items than this is split into parts.
@@ -49,7 +50,7 @@ struct ValueParts {
 
 impl ValueTable {
     fn lock(&self) -> MutexGuard<'_, ValueParts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        self.0.lock()
     }
 
     pub fn add(&self, value: &PlainValue) -> ValueId {

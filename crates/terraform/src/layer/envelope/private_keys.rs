@@ -2,9 +2,10 @@
 
 use super::envelope_error::EnvelopeKind;
 use super::{EnvelopeError, RsaPrivateKey, RsaPublicKey, is_age_marker, lenient_base64, seal, split_fields};
+use parking_lot::RwLock;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{OnceLock, RwLock};
+use std::sync::OnceLock;
 use suil_base::core::{Problem, file};
 use suil_base::data::{
     self, Ciphertext,
@@ -75,14 +76,14 @@ impl EnvelopeKeys {
     /// # Errors
     /// See [`EnvelopeError`].
     pub fn open(&self, envelope: &str) -> Result<Zeroizing<String>, EnvelopeError> {
-        if let Some(known) = self.opened.read().unwrap_or_else(|e| e.into_inner()).get(envelope) {
+        if let Some(known) = self.opened.read().get(envelope) {
             return Ok(known.clone());
         }
         let text = match is_age_marker(envelope) {
             true => self.open_age(envelope)?,
             false => self.open_rsa(envelope)?,
         };
-        let mut opened = self.opened.write().unwrap_or_else(|e| e.into_inner());
+        let mut opened = self.opened.write();
         opened.insert(envelope.to_owned(), text.clone());
         Ok(text)
     }

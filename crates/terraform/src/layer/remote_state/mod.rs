@@ -18,10 +18,11 @@ pub use state_reader::RemoteStateReader;
 pub use state_value::StateValue;
 
 use super::{RenderContext, StackLayer};
+use parking_lot::{Condvar, Mutex, MutexGuard};
 use state_folder::StateFolder;
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Condvar, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 /// Why a state cannot be read.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -89,7 +90,7 @@ impl StateCache {
                         return Err(StateReadError::Cycle(cycle));
                     }
                     slots.add_dependency(chain, layer);
-                    slots = self.ended.wait(slots).unwrap_or_else(PoisonError::into_inner);
+                    self.ended.wait(&mut slots);
                 }
                 None => break,
             }
@@ -109,7 +110,7 @@ impl StateCache {
     }
 
     fn slots(&self) -> MutexGuard<'_, StateCacheSlots> {
-        self.slots.lock().unwrap_or_else(PoisonError::into_inner)
+        self.slots.lock()
     }
 }
 

@@ -16,9 +16,9 @@ use crate::stacks::{
 };
 use crate::store::{self, DriftRow, DriftState, PlanOptions, StackPhase, Store};
 use chrono::TimeDelta;
+use parking_lot::Mutex;
 use std::collections::{BTreeSet, HashMap};
 use std::path::Path;
-use std::sync::{Mutex, PoisonError};
 use suil_base::core::{OrderBy, Problem, Problems, clock, file, problem::ProblemKind};
 
 /// The drift of one stack.
@@ -138,7 +138,7 @@ pub fn check_drift(
         let check = check_stack(&TerraformSession { environment, graph: ask.graph, stack, logs: &logs, watch }, store);
         if !environment.cancellation.is_requested() {
             observer.checked(stack.key(), check.drift.state);
-            found.lock().unwrap_or_else(PoisonError::into_inner).insert(stack.key().to_owned(), check);
+            found.lock().insert(stack.key().to_owned(), check);
         }
         TaskResult::Done
     };
@@ -154,7 +154,7 @@ pub fn check_drift(
         &|_, _| {},
     );
     let _ = std::fs::remove_dir_all(&logs);
-    let mut found = found.into_inner().unwrap_or_else(PoisonError::into_inner);
+    let mut found = found.into_inner();
     let mut rows: Vec<DriftRow> = found.values().map(|check| check.drift.clone()).collect();
     rows.order_by(|a, b| a.stack.cmp(&b.stack));
     store.put_drift(&rows)?;

@@ -9,9 +9,10 @@ use crate::stacks::schedule::{Concurrency, run_tasks};
 use crate::stacks::state_version::StateHeader;
 use crate::stacks::{TerraformFailure, TerraformPurpose, TerraformSession, TerraformStack};
 use crate::store::StatePlace;
+use parking_lot::Mutex;
 use serde_json::{Map, Value, json};
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use suil_base::core::{Problem, file, problem::ProblemKind};
 
 #[derive(Default)]
@@ -45,7 +46,7 @@ impl TerraformSession<'_> {
             let Some(other) = others.get(at) else { return TaskResult::Done };
             let state = other.state_place().and_then(|place| self.read_resources(&place, purpose).ok());
 
-            let mut search = search.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut search = search.lock();
             match state {
                 Some(state) if resources.was_copied_to(&state) => search.owner = Some(other.key.clone()),
                 Some(_) => {}
@@ -64,7 +65,7 @@ impl TerraformSession<'_> {
             &compare,
             &|_, _| {},
         );
-        search.into_inner().unwrap_or_else(PoisonError::into_inner)
+        search.into_inner()
     }
 
     /// Reads the unread states of `search` again, with the settings and credentials of their own stacks, if these stacks may have
@@ -119,7 +120,7 @@ impl TerraformSession<'_> {
         place: &StatePlace,
         purpose: TerraformPurpose,
     ) -> Result<Arc<ManagedResources>, TerraformFailure> {
-        let lock = || self.environment.revisions.states.lock().unwrap_or_else(PoisonError::into_inner);
+        let lock = || self.environment.revisions.states.lock();
         if let Some(resources) = lock().get(&place.uri) {
             return Ok(resources.clone());
         }

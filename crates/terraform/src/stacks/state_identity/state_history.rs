@@ -7,9 +7,10 @@ use crate::stacks::managed_resources::ManagedResources;
 use crate::stacks::{TerraformSession, TerraformStack};
 use crate::store::{StackOutcome, StackPhase, StackRunFilter, StackRunMode, Store};
 use chrono::DateTime;
+use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 use suil_base::core::{CollectMap, OrderBy, Problem, file_tree::FileTree};
 use suil_base::git::GitRepository;
 
@@ -210,6 +211,6 @@ pub(in crate::stacks) fn scan_commit(
         let (options, outer) = (&environment.layers.options, &environment.backend_config);
         graph::scan_revision(&tree, &environment.repo, &environment.root, options, outer).ok().map(Arc::new)
     };
-    let mut graphs = environment.revisions.graphs.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut graphs = environment.revisions.graphs.lock();
     graphs.entry(commit.to_owned()).or_insert_with(scan).clone()
 }

@@ -17,9 +17,9 @@ use super::StoreServer;
 use super::sql::{SqlDatabase, SqlError, SqlTransaction, TransactionBody, WriteMode};
 use super::store_schema;
 use connection::PostgresConnection;
+use parking_lot::Mutex;
 use postgres_address::PostgresAddress;
 use postgres_transaction::PostgresTransaction;
-use std::sync::{Mutex, PoisonError};
 use suil_base::core::Problem;
 
 /// Other transactions cannot take or move locks in the meantime. Reading is not blocked.
@@ -88,7 +88,7 @@ impl PostgresDatabase {
     }
 
     fn transaction(&self, first: Option<&str>, again: bool, work: &mut TransactionBody<'_>) -> Result<(), Problem> {
-        let mut line = self.line.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut line = self.line.lock();
         let mut tries = 1;
         loop {
             match line.run_transaction(first, work) {
@@ -122,7 +122,7 @@ impl SqlDatabase for PostgresDatabase {
     }
 
     fn read(&self, work: &mut TransactionBody<'_>) -> Result<(), Problem> {
-        let mut line = self.line.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut line = self.line.lock();
         let mut tries = 1;
         loop {
             line.ensure_connected()?;

@@ -6,9 +6,10 @@
 use super::askpass::{AskpassListener, AskpassRequest};
 use super::{AskpassSettings, LoginQuestion, QuestionKind};
 use crate::node::{LoginPurpose, NodeFailure, NodeFailureReason, NodeTarget, SessionContext, Transport};
+use parking_lot::Mutex;
 use std::collections::{HashMap, HashSet};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::Arc;
 use std::time::Duration;
 use tokio::time::Instant;
 use zeroize::Zeroizing;
@@ -41,7 +42,7 @@ impl LoginPrompts {
 
     /// The same means with the passphrases that are known by now. Any other question ends a login.
     pub(crate) fn without_questions(&self) -> LoginPrompts {
-        let mut answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner).clone();
+        let mut answers = self.answers.lock().clone();
         answers.retain(|(kind, _), answer| matches!(kind, QuestionKind::Passphrase(_)) && answer.is_some());
 
         let decline: QuestionPrompt = Arc::new(|_| None);
@@ -51,11 +52,11 @@ impl LoginPrompts {
 
     /// True if another login to this node might ask the user again.
     pub(crate) fn has_asked(&self, node: &str) -> bool {
-        self.asked_nodes.lock().unwrap_or_else(PoisonError::into_inner).contains(node)
+        self.asked_nodes.lock().contains(node)
     }
 
     fn find_answer(&self, kind: &QuestionKind, node: Option<&str>) -> Option<LoginAnswer> {
-        let answers = self.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let answers = self.answers.lock();
         answers.get(&(kind.clone(), node.map(str::to_owned))).cloned()
     }
 }
@@ -194,11 +195,7 @@ impl<'a> LoginDialogue<'a> {
             Some(answer) => answer,
             None => {
                 if !matches!(question.kind, QuestionKind::Passphrase(_) | QuestionKind::HostKey { .. }) {
-                    self.prompts
-                        .asked_nodes
-                        .lock()
-                        .unwrap_or_else(PoisonError::into_inner)
-                        .insert(question.node.clone());
+                    self.prompts.asked_nodes.lock().insert(question.node.clone());
                 }
                 ask_user(prompt, question).await
             }
@@ -245,7 +242,7 @@ impl<'a> LoginDialogue<'a> {
 
     /// Passes the answers on to later logins, except those that may be wrong or hold only once.
     fn remember_answers(&self, is_refused: bool) {
-        let mut all = self.prompts.answers.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = self.prompts.answers.lock();
         for (kind, answer) in &self.answers {
             let is_reusable = match kind {
                 _ if answer.is_none() => true,
