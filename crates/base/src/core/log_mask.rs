@@ -6,9 +6,9 @@
 use super::secret_digest::HIDDEN_SECRET;
 use super::secret_digest::{DigestForm, restate};
 use super::{SubstringSet, mask::mask_url_passwords};
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use parking_lot::RwLock;
-use regex::Regex;
-use std::sync::{LazyLock, OnceLock};
+use std::sync::OnceLock;
 
 const QUOTING: [char; 5] = ['\\', '\'', '"', '%', '$'];
 /// Shorter texts occur everywhere.
@@ -36,8 +36,8 @@ pub fn mask_log_text(text: &str) -> String {
 
 /// Masks a user without a password in a web address, because git takes a token there.
 fn mask_url_tokens(text: &str) -> String {
-    static LOGIN: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r#"(https?://)[^\s/?#"'<>\\:@]+@"#).ok());
-    LOGIN.as_ref().map_or(text.into(), |login| login.replace_all(text, "$1***@")).into_owned()
+    static LOGIN: Lazy<Regex> = lazy_regex!(r#"(https?://)[^\s/?#"'<>\\:@]+@"#);
+    LOGIN.replace_all(text, "$1***@").into_owned()
 }
 
 #[derive(Default)]

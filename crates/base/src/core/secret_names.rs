@@ -1,22 +1,20 @@
 //! The one owner of the names under which secrets are found. These are guesses, so they may only decide what is masked.
 
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::sync::LazyLock;
 
 /// The endings of names whose values are secrets, as a pattern of the crate `regex`.
-pub const SECRET_NAMES: &str = concat!(
+const SECRET_NAMES: &str = concat!(
     "password|passwd|passphrase|secret|token|cli_auth|(?:secret|api|private|access|signing|auth)[_-]?key|",
     r"(?:(?-u:\b)|_)(?:pass|pwd|pw)"
 );
 
 /// The same at the end of a text. There the short forms also count as a part of a word, as in `bindpw`.
-static ENDING: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(&format!("(?i)(?:{SECRET_NAMES}|(bypass)|pass|pwd|pw)$")).ok());
+static ENDING: LazyLock<Regex> = LazyLock::new(|| compile_with_secret_names("(?i)(?:{names}|(bypass)|pass|pwd|pw)$"));
 
 /// The parts of a variable's name that suggest a secret wherever they stand, as in `AWS_ACCESS_KEY_ID`.
-static VARIABLE_PART: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new("(?i)password|passwd|passphrase|secret|token|credential|private|apikey|(?:^|_)(?:key|pass)(?:_|$)").ok()
-});
+static VARIABLE_PART: Lazy<Regex> =
+    lazy_regex!("(?i)password|passwd|passphrase|secret|token|credential|private|apikey|(?:^|_)(?:key|pass)(?:_|$)");
 
 /// Words after which a configuration file has a credential, but that are too common for the name of a variable.
 const CREDENTIAL_WORDS: &[&str] = &[
@@ -38,9 +36,17 @@ const WEAK_HINTS: &[&str] = &["pass", "pw", "pin", "secret", "token", "key", "cr
 /// Values that are never secrets, whatever their name is.
 const PLAIN: &[&str] = &["", "yes", "no", "true", "false", "on", "off", "none", "null", "nil", "\"\"", "''", "{", "["];
 
+/// Compiles a fixed pattern in which `{names}` stands for the endings of the names of secrets.
+///
+/// `lazy_regex!` takes only literals, so each pattern would need its own copy of the names. An invalid pattern panics in
+/// the first test that masks a text.
+pub fn compile_with_secret_names(pattern: &str) -> Regex {
+    Regex::new(&pattern.replace("{names}", &format!("(?:{SECRET_NAMES})"))).expect("a fixed pattern should be valid")
+}
+
 /// True if `text` ends with the name of a secret: `--password`, `DB_PW`.
 pub fn ends_with_secret_name(text: &str) -> bool {
-    ENDING.as_ref().and_then(|ending| ending.captures(text)).is_some_and(|found| found.get(1).is_none())
+    ENDING.captures(text).is_some_and(|found| found.get(1).is_none())
 }
 
 /// True if `text` ends with the name of one secret or of several.
@@ -53,7 +59,7 @@ pub fn names_secrets(text: &str) -> bool {
 /// True if the environment variable may have a secret.
 pub fn is_secret_variable(name: &str) -> bool {
     let is_folder_of_shell = ["PWD", "OLDPWD"].contains(&name);
-    !is_folder_of_shell && (names_secrets(name) || VARIABLE_PART.as_ref().is_some_and(|part| part.is_match(name)))
+    !is_folder_of_shell && (names_secrets(name) || VARIABLE_PART.is_match(name))
 }
 
 /// True if the value after `text` is a secret in a configuration file: `password`, `stats auth`.
@@ -86,7 +92,7 @@ mod tests {
 
     #[test]
     fn a_name_that_one_judgement_takes_for_a_secret_is_one_for_all() {
-        let pattern = Regex::new(&format!("(?i)(?:{SECRET_NAMES})$")).expect("a pattern");
+        let pattern = compile_with_secret_names("(?i){names}$");
         for name in ["MYSQL_PWD", "db_pass", "PGPASSWORD", "db_Token", "secret_key", "apiKey", "TS_AUTHKEY", "pw"] {
             assert!(names_secrets(name) && is_secret_variable(name) && pattern.is_match(name), "{name}");
         }

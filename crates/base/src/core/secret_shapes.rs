@@ -1,64 +1,60 @@
 //! Secrets that can be told by their form: private keys, and the tokens of well-known services.
 
-use regex::{Captures, Regex};
-use std::sync::LazyLock;
+use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 
 /// Every token contains one of these, as a pattern. It rules out most texts quickly.
 pub const TOKEN_HEADS: &str = "eyJ|AKIA|ASIA|AGPA|AIDA|AROA|ANPA|ANVA|AIPA|gh[pousr]_|github_pat_|glpat-|xox|xapp-|k_live_|k_test_|\
                                AGE-SECRET-KEY|://|(?i:bearer)";
 
-static TOKEN: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let forms = [
-        r"\beyJ[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]*",
-        r"\b(?:AKIA|ASIA|AGPA|AIDA|AROA|ANPA|ANVA|AIPA)[A-Z0-9]{16}\b",
-        // Tokens of apps and workflows contain a JSON web token and have up to 520 characters.
-        r"\bgh[pousr]_[A-Za-z0-9._-]{19,}[A-Za-z0-9_-]",
-        r"\bgithub_pat_[A-Za-z0-9_]{20,}",
-        r"\bglpat-[A-Za-z0-9_.-]{16,}",
-        r"\bxox[a-z]-[A-Za-z0-9-]{8,}",
-        r"\bxapp-[A-Za-z0-9-]{8,}",
-        r"\b[rs]k_(?:live|test)_[A-Za-z0-9]{6,}",
-        r"\bAGE-SECRET-KEY-1[0-9A-Z]+",
-        r"https://hooks\.slack\.com/services/[A-Za-z0-9/_-]+",
-        r"(?i:\bbearer)[ \t]+[A-Za-z0-9._~+/=-]{16,}",
-    ];
-    Regex::new(&forms.join("|")).ok()
-});
+static TOKEN: Lazy<Regex> = lazy_regex!(
+    r"(?x)
+        \beyJ[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]{6,}\.[A-Za-z0-9_-]*
+      | \b(?:AKIA|ASIA|AGPA|AIDA|AROA|ANPA|ANVA|AIPA)[A-Z0-9]{16}\b
+        # Tokens of apps and workflows contain a JSON web token and have up to 520 characters.
+      | \bgh[pousr]_[A-Za-z0-9._-]{19,}[A-Za-z0-9_-]
+      | \bgithub_pat_[A-Za-z0-9_]{20,}
+      | \bglpat-[A-Za-z0-9_.-]{16,}
+      | \bxox[a-z]-[A-Za-z0-9-]{8,}
+      | \bxapp-[A-Za-z0-9-]{8,}
+      | \b[rs]k_(?:live|test)_[A-Za-z0-9]{6,}
+      | \bAGE-SECRET-KEY-1[0-9A-Z]+
+      | https://hooks\.slack\.com/services/[A-Za-z0-9/_-]+
+      | (?i:\bbearer)[\x20\t]+[A-Za-z0-9._~+/=-]{16,}"
+);
 
-static PRIVATE_KEY: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let armored = r"-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----\s*((?s:.)+?)\s*-----END ";
-    Regex::new(&format!("{armored}|(AGE-SECRET-KEY-1[0-9A-Z]{{58}})")).ok()
-});
+static PRIVATE_KEY: Lazy<Regex> = lazy_regex!(
+    r"-----BEGIN [A-Z0-9 ]*PRIVATE KEY[A-Z ]*-----\s*((?s:.)+?)\s*-----END |(AGE-SECRET-KEY-1[0-9A-Z]{58})"
+);
 
 /// A password after an option: `mysql -pPASSWORD`, `sshpass -p PASSWORD`, `curl -u USER:PASSWORD`.
-static OPTION_VALUE: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let options = r#"\b(?:mysql|mariadb)[^|;&]*?\s-p|\bsshpass\s+-p\s*|\bredis-cli\b[^|;&]*?\s-a\s+|\s(?:-u|--user)[\s=]*["']?[\w.@-]+:"#;
-    Regex::new(&format!(r#"({options})(?:"[^"]*"|'[^']*'|[^\s"']+)"#)).ok()
-});
+static OPTION_VALUE: Lazy<Regex> = lazy_regex!(
+    r#"(?x)
+    ( \b(?:mysql|mariadb)[^|;&]*?\s-p
+    | \bsshpass\s+-p\s*
+    | \bredis-cli\b[^|;&]*?\s-a\s+
+    | \s(?:-u|--user)[\s=]*["']?[\w.@-]+: )
+    (?: "[^"]*" | '[^']*' | [^\s"']+ )"#
+);
 
-static LONG_WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("[A-Za-z0-9+/_-]{16,}={0,2}").ok());
+static LONG_WORD: Lazy<Regex> = lazy_regex!("[A-Za-z0-9+/_-]{16,}={0,2}");
 
 /// Replaces the tokens of well-known services with `cover`.
 pub fn cover_tokens(text: &str, cover: &str) -> String {
-    TOKEN.as_ref().map_or(text.into(), |token| token.replace_all(text, regex::NoExpand(cover))).into_owned()
+    TOKEN.replace_all(text, regex::NoExpand(cover)).into_owned()
 }
 
 /// The same for all that looks like a token or a password. It also takes checksums and public keys for tokens.
 pub fn cover_possible_tokens(line: &str, cover: &str) -> String {
-    let mut line = cover_tokens(line, cover);
+    let line = cover_tokens(line, cover);
+    let line = OPTION_VALUE.replace_all(&line, |found: &Captures<'_>| {
+        format!("{}{cover}", found.get(1).map_or("", |option| option.as_str()))
+    });
 
-    if let Some(option) = OPTION_VALUE.as_ref() {
-        let keep_option = |found: &Captures<'_>| format!("{}{cover}", found.get(1).map_or("", |part| part.as_str()));
-        line = option.replace_all(&line, keep_option).into_owned();
-    }
-    if let Some(word) = LONG_WORD.as_ref() {
-        let cover_random = |found: &Captures<'_>| {
-            let word = found.get_match().as_str();
-            if looks_random(word) { cover } else { word }.to_owned()
-        };
-        line = word.replace_all(&line, cover_random).into_owned();
-    }
-    line
+    let cover_random = |found: &Captures<'_>| {
+        let word = found.get_match().as_str();
+        if looks_random(word) { cover } else { word }.to_owned()
+    };
+    LONG_WORD.replace_all(&line, cover_random).into_owned()
 }
 
 /// Names and paths have their digits at the ends of short parts. A UUID is no token, because `/etc/fstab` is full of them.
@@ -80,7 +76,7 @@ pub fn find_private_keys(text: &str) -> Vec<&str> {
     }
 
     let is_encoded = |c: char| c.is_ascii_alphanumeric() || c == '+' || c == '/';
-    let found = PRIVATE_KEY.iter().flat_map(|key| key.captures_iter(text));
+    let found = PRIVATE_KEY.captures_iter(text);
     let bodies = found.filter_map(|found| found.get(1).or(found.get(2))).map(|body| body.as_str());
     bodies.filter(|body| body.split(|c| !is_encoded(c)).any(|row| row.len() >= 40)).collect()
 }

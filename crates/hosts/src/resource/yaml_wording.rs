@@ -1,18 +1,15 @@
 //! Kinds and templates quote attributes as module code has them. This spells them for a resource that is written in YAML.
 
 use super::kinds::TABLE;
-use regex::{Captures, Regex};
-use std::sync::LazyLock;
+use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use suil_base::core::Problem;
 
-static ASSIGNMENT: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"`(\w+) = (?:"([\w/…]+)"|(True|False|…|["\[{][^`]*))`"#).ok());
+static ASSIGNMENT: Lazy<Regex> = lazy_regex!(r#"`(\w+) = (?:"([\w/…]+)"|(True|False|…|["\[{][^`]*))`"#);
 
 /// Turns `create = True` into `create: yes`, and `ensure = "absent"` into `ensure: absent`.
 pub fn spell_for_yaml(problem: &mut Problem) {
-    let Some(assignment) = ASSIGNMENT.as_ref() else { return };
     for text in [&mut problem.what].into_iter().chain(&mut problem.expected).chain(&mut problem.help) {
-        *text = assignment.replace_all(text, spell_assignment).into_owned();
+        *text = ASSIGNMENT.replace_all(text, spell_assignment).into_owned();
     }
 }
 

@@ -35,11 +35,12 @@ const FORMS: &[&str] = &[
     "hmac-sha256:",
 ];
 
-static PATTERNS: LazyLock<Option<RegexSet>> = LazyLock::new(|| {
+static PATTERNS: LazyLock<RegexSet> = LazyLock::new(|| {
     // The arguments of a program end with its command, but not within quotes.
     let between = r#"(?:[^|;&]|"[^"]*"|'[^']*')*"#;
     let calls = PROGRAMS.iter().map(|(name, argument)| format!(r#"\b(?:{name})(?:\s{between})?\s["']?(?:{argument})"#));
-    RegexSet::new(calls.chain(FORMS.iter().map(|form| (*form).to_owned()))).ok()
+    RegexSet::new(calls.chain(FORMS.iter().map(|form| (*form).to_owned())))
+        .expect("the tables should have valid patterns")
 });
 
 /// True if a part of the text could be a secret: the value of a password, a token, or a long random word.
@@ -48,7 +49,7 @@ pub fn may_contain_secret(text: &str) -> bool {
     let mut before_last = text.split_whitespace().rev().skip(1);
     split_at_assignments(text).any(|(name, value)| ends_with_secret_name(name) && is_set(value))
         || before_last.any(|word| word.starts_with('-') && ends_with_secret_name(word))
-        || PATTERNS.as_ref().is_none_or(|patterns| patterns.is_match(text))
+        || PATTERNS.is_match(text)
         || text.split(is_boundary).any(is_random)
 }
 

@@ -1,16 +1,14 @@
 //! Secrets in the settings of Terraform's backends.
 
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::borrow::Cow;
-use std::sync::LazyLock;
 use suil_base::core::secret_names::names_secrets;
 
 /// The replacement for a secret.
 pub const COVER: &str = "***";
 
 /// A password in an address: `postgres://user:password@host`.
-pub static ADDRESS: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#"(\b[a-zA-Z][a-zA-Z0-9+.-]*://[^\s/:@"']*:)[^\s/@"']+@"#).ok());
+pub static ADDRESS: Lazy<Regex> = lazy_regex!(r#"(\b[a-zA-Z][a-zA-Z0-9+.-]*://[^\s/:@"']*:)[^\s/@"']+@"#);
 
 /// Settings of backends that are secrets although their names do not show it.
 const SETTINGS: [&str; 7] = [
@@ -27,7 +25,7 @@ const SETTINGS: [&str; 7] = [
 pub fn is_sensitive_setting(name: &str, value: &str) -> bool {
     let name = name.trim();
     let last = name.rsplit('.').next().unwrap_or(name);
-    let opens = || ADDRESS.as_ref().is_some_and(|address| address.is_match(value));
+    let opens = || ADDRESS.is_match(value);
     let within = || {
         let words = value.split(|c: char| !(c.is_ascii_alphanumeric() || c == '_' || c == '-'));
         value.contains(['{', '[']) && words.filter(|word| !word.is_empty()).any(names_secrets)

@@ -3,9 +3,8 @@
 use super::hcl_source::HclSource;
 use super::parser;
 use super::syntax_tree::{HclBlock, HclExpressionKind};
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::LazyLock;
 use suil_base::core::{CollectMap, FileId};
 
 /// The parts of one code file that `init` depends on, and the states that it reads.
@@ -49,12 +48,11 @@ pub struct RemoteStateCode {
 
 const REPEATERS: [&str; 2] = ["count", "for_each"];
 
-static READ: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let text = r#"\bdata\s*\.\s*terraform_remote_state\s*\.\s*([A-Za-z0-9_-]+)(?:\s*(?:\[[^\]\n]*\])?\s*\.\s*outputs(?:\s*\.\s*([A-Za-z_][A-Za-z0-9_-]*)|\[\s*"([^"\n]+)"\s*\])?)?"#;
-    Regex::new(text).ok()
-});
+static READ: Lazy<Regex> = lazy_regex!(
+    r#"\bdata\s*\.\s*terraform_remote_state\s*\.\s*([A-Za-z0-9_-]+)(?:\s*(?:\[[^\]\n]*\])?\s*\.\s*outputs(?:\s*\.\s*([A-Za-z_][A-Za-z0-9_-]*)|\[\s*"([^"\n]+)"\s*\])?)?"#
+);
 
-static VALUE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\b(var|local)\.").ok());
+static VALUE: Lazy<Regex> = lazy_regex!(r"\b(var|local)\.");
 
 /// Reads a code file (`*.tf`). Invalid HCL counts as a whole; Terraform reports the errors.
 pub fn read_init_inputs(file: FileId) -> InitInputs {
@@ -130,7 +128,7 @@ fn is_local_module(source: &HclSource, block: &HclBlock) -> bool {
 
 /// True if a backend or the encryption in `terraform`, or the source of a `module`, has a variable or a local value.
 fn has_early_variable(source: &HclSource, keyword: &str, block: &HclBlock) -> bool {
-    let is_named = |span| VALUE.as_ref().is_some_and(|value| value.is_match(source.slice(span)));
+    let is_named = |span| VALUE.is_match(source.slice(span));
     match keyword {
         "terraform" => block.body.blocks.iter().any(|own| match source.slice(own.keyword) {
             "backend" | "cloud" => own.body.attributes.iter().any(|setting| is_named(setting.expression.span)),
@@ -156,8 +154,7 @@ pub fn read_init_inputs_json(file: FileId) -> InitInputs {
     let modules =
         to_objects(&root).filter_map(|body| body.get("module")).flat_map(to_objects).flat_map(|all| all.values());
     let sources = modules.flat_map(to_objects).filter_map(|body| body.get("source"));
-    setup.needs_variables =
-        backends.chain(sources).any(|json| VALUE.as_ref().is_some_and(|value| value.is_match(&json.to_string())));
+    setup.needs_variables = backends.chain(sources).any(|json| VALUE.is_match(&json.to_string()));
     let list_blocks =
         |keyword| to_objects(&root).filter_map(move |body| body.get(keyword)).flat_map(to_objects).flatten();
     let is_on = |body, name| to_objects(body).filter_map(|body| body.get(name)).any(|value| *value != false);
@@ -190,8 +187,7 @@ fn to_objects(value: &serde_json::Value) -> impl Iterator<Item = &serde_json::Ma
 }
 
 fn find_output_reads(text: &str) -> BTreeSet<(String, String)> {
-    let Some(read) = READ.as_ref() else { return BTreeSet::new() };
-    let found = read.captures_iter(text).map(|found| {
+    let found = READ.captures_iter(text).map(|found| {
         let part = |at| found.get(at).map(|part: regex::Match<'_>| part.as_str().to_owned());
         (part(1).unwrap_or_default(), part(2).or_else(|| part(3)).unwrap_or_else(|| "*".to_owned()))
     });

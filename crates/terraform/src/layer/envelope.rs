@@ -20,17 +20,16 @@ pub use private_keys::{EnvelopeKeys, PassphraseSource};
 pub use rsa_key::{RsaKeyPair, RsaPrivateKey, RsaPublicKey, SIZES, generate_key_pair};
 pub use seal::seal_envelope;
 
-use regex::Regex;
-use std::sync::LazyLock;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 
 /// The envelopes and age markers in a text, as far as they have the right form.
 pub fn list_ciphertexts(text: &str) -> impl Iterator<Item = &str> {
-    static FORM: LazyLock<Option<Regex>> = LazyLock::new(|| {
-        Regex::new(r"!ENC\[[A-Za-z0-9+/=\s]{40,}\]|ENC\[[A-Za-z0-9+/=]{40,}(;[A-Za-z0-9+/=]+){3}\]").ok()
-    });
+    static FORM: Lazy<Regex> =
+        lazy_regex!(r"!ENC\[[A-Za-z0-9+/=\s]{40,}\]|ENC\[[A-Za-z0-9+/=]{40,}(;[A-Za-z0-9+/=]+){3}\]");
 
-    let form = text.contains("ENC[").then(|| FORM.as_ref()).flatten();
-    form.into_iter().flat_map(move |form| form.find_iter(text)).map(|found| found.as_str())
+    // Most texts have no envelope, and then the pattern need not be compiled.
+    let envelopes = text.contains("ENC[").then(|| FORM.find_iter(text));
+    envelopes.into_iter().flatten().map(|found| found.as_str())
 }
 
 /// True if a text may contain a secret for suil, even a damaged one. sops and eyaml write `ENC[METHOD,…]`.

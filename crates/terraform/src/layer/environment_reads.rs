@@ -3,20 +3,16 @@
 
 use super::source_tree::SourceTree;
 use super::{OutputEntries, OutputEntry};
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 use suil_base::core::Result;
 
 const VARIABLE: &str = "stacks_environments";
 
 /// A step into a map: `.name`, `["name"]`, or another index. A name before `(` is a method, and one before `{` goes on in a template.
-static STEP: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(
-        r#"^\s*(?:\.\s*(?<word>[\w-]+)(?<tail>\s*\(|\{)?|\[\s*["'](?<text>[\w.@-]+)["']\s*\]|\[(?<index>[^\[\]]*)\])"#,
-    )
-    .ok()
-});
+static STEP: Lazy<Regex> = lazy_regex!(
+    r#"^\s*(?:\.\s*(?<word>[\w-]+)(?<tail>\s*\(|\{)?|\[\s*["'](?<text>[\w.@-]+)["']\s*\]|\[(?<index>[^\[\]]*)\])"#
+);
 
 pub struct EnvironmentReads {
     own_environment: String,
@@ -77,7 +73,7 @@ impl EnvironmentReads {
 
     /// Returns the key of the step at the start of `code`, if it is known, and moves on behind the step.
     fn take_step(&self, code: &mut &str) -> Option<String> {
-        let step = STEP.as_ref()?.captures(code).filter(|step| step.name("tail").is_none())?;
+        let step = STEP.captures(code).filter(|step| step.name("tail").is_none())?;
         *code = code.get(step.get_match().end()..)?;
 
         if step.name("index").is_some_and(|index| index.as_str().trim() == "var.stacks_environment") {

@@ -8,12 +8,12 @@ pub(super) use replaced_secrets::list_texts;
 
 use super::plan_json::list_changes;
 use crate::driver::secret_names::{ADDRESS, COVER};
+use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use parking_lot::RwLock;
-use regex::{Captures, Regex};
 use serde_json::Value;
 use std::collections::HashSet;
 use std::sync::{Arc, LazyLock};
-use suil_base::core::secret_names::{SECRET_NAMES, is_secret_variable, names_secrets};
+use suil_base::core::secret_names::{compile_with_secret_names, is_secret_variable, names_secrets};
 use suil_base::core::secret_shapes::{TOKEN_HEADS, cover_tokens};
 use suil_base::core::{Mask, SubstringSet, secret_forms::list_secret_forms};
 
@@ -45,19 +45,18 @@ impl std::fmt::Debug for SecretRedactor {
 
 /// Every text in which a pattern below or in `secret_blocks` finds something also matches this one. Most lines do not
 /// match.
-static SUSPECT: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(&format!("-----BEGIN|{TOKEN_HEADS}|(?i:{SECRET_NAMES})")).ok());
+static SUSPECT: LazyLock<Regex> =
+    LazyLock::new(|| compile_with_secret_names(&format!("-----BEGIN|{TOKEN_HEADS}|(?i:{{names}})")));
 
 /// If the end is missing, the text was cut.
-static ARMORED: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"-----BEGIN [A-Z0-9 ]{1,40}-----(?s:.*?)(?:-----END [A-Z0-9 ]{1,40}-----|\z)").ok());
+static ARMORED: Lazy<Regex> =
+    lazy_regex!(r"-----BEGIN [A-Z0-9 ]{1,40}-----(?s:.*?)(?:-----END [A-Z0-9 ]{1,40}-----|\z)");
 
 /// `password = "x"`, `"db_token": "x"`, and the second value of a change. Values that Terraform hides are in
 /// parentheses.
-static ASSIGNED: LazyLock<Option<Regex>> = LazyLock::new(|| {
+static ASSIGNED: LazyLock<Regex> = LazyLock::new(|| {
     let value = r#"(?:"(?:[^"\\\n]|\\.)*"|[^\s"',}(\[{]+)"#;
-    let text = format!(r#"(?i)((?:{SECRET_NAMES})"?[ \t]*(?:=|:)[ \t]*){value}(?:([ \t]*->[ \t]*){value})?"#);
-    Regex::new(&text).ok()
+    compile_with_secret_names(&format!(r#"(?i)({{names}}"?[ \t]*(?:=|:)[ \t]*){value}(?:([ \t]*->[ \t]*){value})?"#))
 });
 
 impl SecretRedactor {
@@ -115,7 +114,7 @@ impl SecretRedactor {
     pub fn redact_text(&self, text: &str) -> String {
         let mut out = self.mask.apply(text);
         // The replacement of a known value never makes other text look like a secret.
-        let suspect = SUSPECT.as_ref().is_none_or(|suspect| suspect.is_match(&out));
+        let suspect = SUSPECT.is_match(&out);
         if suspect {
             out = secret_blocks::redact_blocks(out);
         }
@@ -127,22 +126,19 @@ impl SecretRedactor {
         if !suspect {
             return out;
         }
-        if let Some(armored) = ARMORED.as_ref() {
-            out = armored.replace_all(&out, COVER).into_owned();
+
+        out = cover_tokens(&ARMORED.replace_all(&out, COVER), COVER);
+        if out.contains("://") {
+            out = ADDRESS.replace_all(&out, format!("${{1}}{COVER}@")).into_owned();
         }
-        out = cover_tokens(&out, COVER);
-        if let Some(address) = ADDRESS.as_ref().filter(|_| out.contains("://")) {
-            out = address.replace_all(&out, format!("${{1}}{COVER}@")).into_owned();
-        }
-        if let Some(assigned) = ASSIGNED.as_ref() {
-            let cover = |found: &Captures<'_>| {
-                let part = |at| found.get(at).map_or("", |part| part.as_str());
-                let second = if part(2).is_empty() { "" } else { COVER };
-                format!("{}{COVER}{}{second}", part(1), part(2))
-            };
-            if assigned.is_match(&out) {
-                out = assigned.replace_all(&out, cover).into_owned();
-            }
+
+        let cover = |found: &Captures<'_>| {
+            let part = |at| found.get(at).map_or("", |part| part.as_str());
+            let second = if part(2).is_empty() { "" } else { COVER };
+            format!("{}{COVER}{}{second}", part(1), part(2))
+        };
+        if ASSIGNED.is_match(&out) {
+            out = ASSIGNED.replace_all(&out, cover).into_owned();
         }
         out
     }

@@ -3,14 +3,14 @@
 use super::DEEPEST;
 use super::filter_call::{FilterResult, is_list, refuse};
 use crate::template::{jinja_number, python_text};
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use libyaml_safer::{Emitter, Encoding, Event, EventData, MappingStyle, Parser, ScalarStyle, SequenceStyle};
 use minijinja::Error;
 use minijinja::value::{Value, ValueKind};
-use regex::Regex;
-use std::sync::LazyLock;
 
 /// The plain scalars that are not strings, by the types of yaml.org/type.
-const TYPED_SCALARS: &str = r"(?x)\A(?:
+static TYPED_SCALAR: Lazy<Regex> = lazy_regex!(
+    r"(?x)\A(?:
     (?<null> | ~ | null | Null | NULL )
   | (?<true> yes | Yes | YES | true | True | TRUE | on | On | ON )
   | (?<false> no | No | NO | false | False | FALSE | off | Off | OFF )
@@ -22,12 +22,8 @@ const TYPED_SCALARS: &str = r"(?x)\A(?:
   | [0-9]{4}-[0-9]{1,2}-[0-9]{1,2} (?: [Tt] | [\x20\t]+ ) [0-9]{1,2}:[0-9]{2}:[0-9]{2} (?: \.[0-9]* )?
     (?: [\x20\t]* (?: Z | [-+][0-9]{1,2} (?: :[0-9]{2} )? ) )?
   | << | =
-)\z";
-
-fn match_typed_scalar(text: &str) -> Option<regex::Captures<'_>> {
-    static TYPED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(TYPED_SCALARS).ok());
-    TYPED.as_ref()?.captures(text)
-}
+)\z"
+);
 
 /// The options of `yaml.dump`.
 pub struct YamlStyle {
@@ -62,7 +58,7 @@ impl YamlStyle {
     fn add_events(&self, events: &mut Vec<Event>, value: &Value, depth: usize) -> Result<(), Error> {
         let is_collection = |value: &Value| value.kind() == ValueKind::Map || is_list(value);
         if !is_collection(value) {
-            let is_plain = value.as_str().is_none_or(|text| match_typed_scalar(text).is_none());
+            let is_plain = value.as_str().is_none_or(|text| TYPED_SCALAR.captures(text).is_none());
             events.push(Event::scalar(None, None, &format_scalar(value)?, is_plain, true, ScalarStyle::Plain));
             return Ok(());
         }
@@ -137,7 +133,7 @@ pub fn read_yaml(text: &str) -> FilterResult {
 }
 
 fn read_plain_scalar(text: &str) -> FilterResult {
-    let Some(typed) = match_typed_scalar(text) else { return Ok(text.into()) };
+    let Some(typed) = TYPED_SCALAR.captures(text) else { return Ok(text.into()) };
     let (is, digits) = (|name: &str| typed.name(name).is_some(), text.replace('_', ""));
     let value = match () {
         () if is("null") => Some(Value::from(())),

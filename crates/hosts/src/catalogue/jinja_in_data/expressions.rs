@@ -1,19 +1,16 @@
 //! Recognises `{{ … }}` in a text, and writes the text as suil expects it.
 
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::ops::Range;
-use std::sync::LazyLock;
 use suil_base::core::{Place, PlainValue};
 
-static EXPRESSION: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"\{\{-?([^{}]{1,200}?)-?\}\}").ok());
+static EXPRESSION: Lazy<Regex> = lazy_regex!(r"\{\{-?([^{}]{1,200}?)-?\}\}");
 
 /// A text in quotes, a filter, a name of Go or Mustache, or else a name of Jinja with its attributes.
-static TOKEN: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r#""[^"]*"|'[^']*'|(?:\| *|[.$#/])[\w.]+|([A-Za-z_][\w.]*)"#).ok());
+static TOKEN: Lazy<Regex> = lazy_regex!(r#""[^"]*"|'[^']*'|(?:\| *|[.$#/])[\w.]+|([A-Za-z_][\w.]*)"#);
 
 /// An expression that begins with a name. `{{ .Name }}` and `{{ range … }}` belong to Go.
-static JINJA: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"^[A-Za-z_][\w.]*(?:$|[(\[]| *[-|~+*]| if )").ok());
+static JINJA: Lazy<Regex> = lazy_regex!(r"^[A-Za-z_][\w.]*(?:$|[(\[]| *[-|~+*]| if )");
 
 /// The variables of Ansible that have a fact of suil with the same meaning.
 const ANSIBLE_FACTS: [(&str, &str); 13] = [
@@ -45,7 +42,7 @@ pub struct BraceExpression {
 }
 
 pub fn list_expressions(text: &str) -> Vec<BraceExpression> {
-    let found = EXPRESSION.iter().flat_map(|pattern| pattern.captures_iter(text));
+    let found = EXPRESSION.captures_iter(text);
     let read = |found: regex::Captures<'_>| {
         let span = found.get(0)?.range();
         let code = found.get(1)?.as_str().trim().replace("['", ".").replace("']", "");
@@ -56,13 +53,13 @@ pub fn list_expressions(text: &str) -> Vec<BraceExpression> {
 
 impl BraceExpression {
     pub fn list_names(&self) -> impl Iterator<Item = &str> {
-        let tokens = TOKEN.iter().flat_map(|pattern| pattern.captures_iter(&self.code));
+        let tokens = TOKEN.captures_iter(&self.code);
         let names = tokens.filter_map(|token| Some(token.get(1)?.as_str()));
         names.filter(|name| !(self.follows_dollar && name.contains('.')))
     }
 
     pub fn looks_like_jinja(&self) -> bool {
-        !self.follows_dollar && JINJA.as_ref().is_some_and(|pattern| pattern.is_match(&self.code))
+        !self.follows_dollar && JINJA.is_match(&self.code)
     }
 
     /// True if it has no filter, operator or call.
@@ -73,9 +70,8 @@ impl BraceExpression {
 
 /// Finds `{vars.name}` or `{suil.name}`, which only a `!TEXT` replaces.
 pub fn find_untagged_path(text: &str) -> Option<&str> {
-    static PATH: LazyLock<Option<Regex>> =
-        LazyLock::new(|| Regex::new(r"(?:^|[^{$])\{((?:vars|suil)\.[\w.-]+)\}").ok());
-    Some(PATH.as_ref()?.captures(text)?.get(1)?.as_str())
+    static PATH: Lazy<Regex> = lazy_regex!(r"(?:^|[^{$])\{((?:vars|suil)\.[\w.-]+)\}");
+    Some(PATH.captures(text)?.get(1)?.as_str())
 }
 
 /// Finds `!VALUE vars.name` within a text, where YAML does not take it for a tag.

@@ -1,14 +1,12 @@
 //! Explains `owner: {{ name }}`, which is not valid YAML. The parser would advise quotes, and those do not help.
 
 use super::expressions::{advise_line, guess_path};
-use regex::Regex;
-use std::sync::LazyLock;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use suil_base::core::{Place, Problem, Problems};
 
 /// The start of a value, and then the value: words without quotes, with at least one expression.
-static VALUE: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(r#"(?:(\w+: )|- |\[|, ) *((?:[^"'!{},\[\]:#]*\{\{ *[A-Za-z_][^{}]*\}\})+[^{},\]#]*)"#).ok()
-});
+static VALUE: Lazy<Regex> =
+    lazy_regex!(r#"(?:(\w+: )|- |\[|, ) *((?:[^"'!{},\[\]:#]*\{\{ *[A-Za-z_][^{}]*\}\})+[^{},\]#]*)"#);
 
 /// Replaces all problems of such a line by one.
 pub fn explain_unquoted_jinja(problems: Problems) -> Problems {
@@ -20,7 +18,7 @@ pub fn explain_unquoted_jinja(problems: Problems) -> Problems {
 
 fn explain_line(place: Place) -> Option<Problem> {
     let line = place.source_line()?;
-    let found = VALUE.as_ref()?.captures(&line)?;
+    let found = VALUE.captures(&line)?;
     let value = found.get(2)?;
 
     let before = line.get(..value.start())?;

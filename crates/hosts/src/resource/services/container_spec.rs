@@ -2,8 +2,7 @@
 
 use super::unit_text::{escape_text, format_unit_value, quote_path, quote_text};
 use crate::resource::{ResourceAttributes, SecretParts};
-use regex::Regex;
-use std::sync::LazyLock;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use suil_base::core::{PlainValue, Problem, digest, shell};
 
 /// The form in which systemd starts a container.
@@ -67,35 +66,33 @@ pub struct ContainerSpec {
 const PODMAN_VOLUMES: &str = "/var/lib/containers/storage/volumes";
 
 /// `127.0.0.1:8080:80/tcp`
-static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let range = "[0-9]{1,5}(-[0-9]{1,5})?";
-    Regex::new(&format!(r"^(([0-9.]+|\[[0-9A-Fa-f:.]+\]):)?{range}:{range}(/(tcp|udp|sctp))?$")).ok()
-});
+static PORT: Lazy<Regex> = lazy_regex!(
+    r"^(([0-9.]+|\[[0-9A-Fa-f:.]+\]):)?[0-9]{1,5}(-[0-9]{1,5})?:[0-9]{1,5}(-[0-9]{1,5})?(/(tcp|udp|sctp))?$"
+);
 /// `data:/var/lib/data:ro`
-static VOLUME: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"^(/[^:]*|[A-Za-z0-9][A-Za-z0-9_.-]*):/[^:]*(:[A-Za-z0-9,_=-]+)?$").ok());
-static MEMORY: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[0-9]+[bkmgBKMG]?$").ok());
-static VARIABLE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z_][A-Za-z0-9_.-]*$").ok());
-static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z0-9][A-Za-z0-9_./-]*$").ok());
-static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s\\]*$").ok());
+static VOLUME: Lazy<Regex> = lazy_regex!(r"^(/[^:]*|[A-Za-z0-9][A-Za-z0-9_.-]*):/[^:]*(:[A-Za-z0-9,_=-]+)?$");
+static MEMORY: Lazy<Regex> = lazy_regex!("^[0-9]+[bkmgBKMG]?$");
+static VARIABLE: Lazy<Regex> = lazy_regex!("^[A-Za-z_][A-Za-z0-9_.-]*$");
+static LABEL: Lazy<Regex> = lazy_regex!("^[A-Za-z0-9][A-Za-z0-9_./-]*$");
+static WORD: Lazy<Regex> = lazy_regex!(r"^[A-Za-z0-9][^\s\\]*$");
 
 /// Reads what the attributes ask for, in the form that 0.2.0 has written. [`ContainerSpec::to_safe_form`] completes it.
 ///
 /// # Errors
 /// A missing image, or a value that the container's program would refuse.
 pub fn read_spec(from: &ResourceAttributes<'_>, engine: &'static str) -> Result<ContainerSpec, Problem> {
-    let list = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| {
+    let list = |key: &str, form: &Regex, expected: &str| {
         let items = from.lines(key)?;
         items.iter().try_for_each(|item| format_unit_value(from, key, item).map(drop))?;
-        match items.iter().find(|item| !matches(form, item)) {
+        match items.iter().find(|item| !form.is_match(item)) {
             Some(bad) => {
                 Err(from.attribute_problem(key, &format!("contains `{}`", bad.escape_debug())).expected(expected))
             }
             None => Ok(items),
         }
     };
-    let word = |key: &str, form: &LazyLock<Option<Regex>>, expected: &str| match from.text_or_number(key)? {
-        Some(text) if !matches(form, &text) => {
+    let word = |key: &str, form: &Regex, expected: &str| match from.text_or_number(key)? {
+        Some(text) if !form.is_match(&text) => {
             Err(from.attribute_problem(key, &format!("is `{}`", text.escape_debug())).expected(expected))
         }
         text => Ok(text),
@@ -149,21 +146,13 @@ fn format_lines(pairs: &[(String, String)]) -> Option<String> {
     (!pairs.is_empty()).then(|| pairs.iter().map(|(name, value)| format!("{name}={value}\n")).collect())
 }
 
-fn matches(form: &LazyLock<Option<Regex>>, text: &str) -> bool {
-    form.as_ref().is_some_and(|form| form.is_match(text))
-}
-
-fn read_pairs(
-    from: &ResourceAttributes<'_>,
-    key: &str,
-    form: &LazyLock<Option<Regex>>,
-) -> Result<Vec<(String, String)>, Problem> {
+fn read_pairs(from: &ResourceAttributes<'_>, key: &str, form: &Regex) -> Result<Vec<(String, String)>, Problem> {
     let Some(value) = from.value(key) else { return Ok(Vec::new()) };
     let Some(map) = value.as_map() else {
         return Err(from.attribute_problem(key, &format!("is {}", value.type_name())).expected("expected a mapping"));
     };
     let pairs = map.iter().map(|(name, value)| {
-        if !matches(form, name) {
+        if !form.is_match(name) {
             return Err(from
                 .attribute_problem(key, &format!("contains the name `{}`", name.escape_debug()))
                 .expected("expected letters, digits and `_`"));

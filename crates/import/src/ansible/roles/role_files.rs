@@ -6,10 +6,10 @@ use super::template_includes::{find_template, list_includes, list_tags};
 use crate::ansible::ansible_vault::VAULT_HEADER;
 use crate::ansible::expression::is_template;
 use crate::untaken::UntakenItems;
-use regex::Regex;
+use lazy_regex::{Regex, regex};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use suil_base::core::{Problem, file};
 use suil_base::template::{
     ModuleFiles, ModuleTemplates, OnlyTemplate, check_relative_path, is_ansible_fact, is_ansible_filter,
@@ -19,17 +19,6 @@ const LARGEST_FILE: u64 = 256 << 20;
 
 /// The folder of templates that do not compile. In `templates/`, they would make the module invalid.
 const UNCONVERTED: &str = "unconverted";
-
-/// A filter, a lookup, a fact and a key of the default route, each in a tag of Jinja.
-static PATTERNS: LazyLock<Option<[Regex; 4]>> = LazyLock::new(|| {
-    let patterns = [
-        r#"'[^']*'|"[^"]*"|\|\s*([\w.]+)"#,
-        r#"\b(?:lookup|query|q)\(\s*['"](?:ansible\.builtin\.)?([\w.]+)"#,
-        r#"\bansible_facts(?:\.|\[['"])(\w+)"#,
-        r#"default_ipv[46](?:['"]\])?(?:\.|\[['"])(\w+)"#,
-    ];
-    patterns.iter().map(|pattern| Regex::new(pattern).ok()).collect::<Option<Vec<_>>>()?.try_into().ok()
-});
 
 /// The result of a search for the `src` of a task.
 pub enum FoundSource {
@@ -247,7 +236,11 @@ impl<'a> RoleFiles<'a> {
 
 /// Fails if a template needs a filter, a lookup or a fact that suil does not have.
 fn check_tags(template: &str) -> Converted<()> {
-    let [filters, lookups, facts, route_keys] = PATTERNS.as_ref().ok_or("cannot be searched")?;
+    let filters = regex!(r#"'[^']*'|"[^"]*"|\|\s*([\w.]+)"#);
+    let lookups = regex!(r#"\b(?:lookup|query|q)\(\s*['"](?:ansible\.builtin\.)?([\w.]+)"#);
+    let facts = regex!(r#"\bansible_facts(?:\.|\[['"])(\w+)"#);
+    let route_keys = regex!(r#"default_ipv[46](?:['"]\])?(?:\.|\[['"])(\w+)"#);
+
     for tag in list_tags(template) {
         let unknown = (list_captures(filters, tag).find(|filter| !is_ansible_filter(filter)))
             .or_else(|| list_captures(lookups, tag).find(|plugin| !["file", "vars"].contains(plugin)))

@@ -2,29 +2,32 @@
 //! searches for them.
 
 use super::Converted;
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 
-/// A tag of Jinja; a tag that loads a template; the same with constant names; a string; such a tag with other delimiters.
-static PATTERNS: LazyLock<Option<[Regex; 5]>> = LazyLock::new(|| {
-    let (start, string) = (r"^\{%[-+]?\s*", r#"(?:'[^'\\]*'|"[^"\\]*")"#);
-    let list = format!(r"\[\s*{string}(?:\s*,\s*{string})*\s*,?\s*\]");
-    let end = r"\s*(?:[-+]?%\}|(?:as|ignore|import|with|without)\b)";
-    let patterns = [
-        r"(?s)\{#.*?#\}|\{%[-+]?\s*raw\s*[-+]?%\}.*?endraw|(\{\{.*?\}\}|\{%.*?%\})",
-        &format!(r"{start}(?:include|import|extends|from)\b"),
-        &format!(r"{start}(?:include\s*{list}|(?:include|import|extends|from)\s*{string}){end}"),
-        r#"'([^']*)'|"([^"]*)""#,
-        r"(?s)\A#jinja2:[^\n]*(?:block_start_string|line_statement_prefix).*[^\w\s][ \t]*(?:include|import|extends|from)\b",
-    ];
-    patterns.iter().map(|pattern| Regex::new(pattern).ok()).collect::<Option<Vec<_>>>()?.try_into().ok()
-});
+/// A comment, a raw block, or else a tag of Jinja.
+static TAG: Lazy<Regex> = lazy_regex!(r"(?s)\{#.*?#\}|\{%[-+]?\s*raw\s*[-+]?%\}.*?endraw|(\{\{.*?\}\}|\{%.*?%\})");
+
+static LOADING_TAG: Lazy<Regex> = lazy_regex!(r"^\{%[-+]?\s*(?:include|import|extends|from)\b");
+
+/// A tag that loads a template by a constant name, or includes one from a list of constant names.
+static CONSTANT_LOADING_TAG: Lazy<Regex> = lazy_regex!(
+    r#"(?x) ^\{%[-+]? \s*
+    (?: (?:include|import|extends|from) \s* (?:'[^'\\]*'|"[^"\\]*")
+      | include \s* \[ \s* (?:'[^'\\]*'|"[^"\\]*") (?: \s*,\s* (?:'[^'\\]*'|"[^"\\]*") )* \s* ,? \s* \] )
+    \s* (?: [-+]?%\} | (?:as|ignore|import|with|without)\b )"#
+);
+
+static STRING: Lazy<Regex> = lazy_regex!(r#"'([^']*)'|"([^"]*)""#);
+
+/// A template that sets its own delimiters, and has what may be a tag that loads another.
+static LOADING_WITH_OWN_SYNTAX: Lazy<Regex> = lazy_regex!(
+    r"(?s)\A#jinja2:[^\n]*(?:block_start_string|line_statement_prefix).*[^\w\s][ \t]*(?:include|import|extends|from)\b"
+);
 
 /// The statements and expressions of a template, with their delimiters.
 pub fn list_tags(template: &str) -> Vec<&str> {
-    let found = PATTERNS.iter().flat_map(|[tags, ..]| tags.captures_iter(template));
-    found.filter_map(|tag| Some(tag.get(1)?.as_str())).collect()
+    TAG.captures_iter(template).filter_map(|tag| Some(tag.get(1)?.as_str())).collect()
 }
 
 /// Returns the names in each tag that loads a template. Of several names, Jinja loads the first that exists.
@@ -32,20 +35,19 @@ pub fn list_tags(template: &str) -> Vec<&str> {
 /// # Errors
 /// A name is not constant. The reason follows the words "the template".
 pub fn list_includes(template: &str) -> Converted<Vec<Vec<&str>>> {
-    let [_, loading, constant, strings, with_other_syntax] = PATTERNS.as_ref().ok_or("cannot be searched")?;
-    if with_other_syntax.is_match(template) {
+    if LOADING_WITH_OWN_SYNTAX.is_match(template) {
         return Err("has its own delimiters, and may include other templates: copy them into `templates/`".to_owned());
     }
 
     let mut includes = Vec::new();
-    for tag in list_tags(template).into_iter().filter(|tag| loading.is_match(tag)) {
-        if !constant.is_match(tag) {
+    for tag in list_tags(template).into_iter().filter(|tag| LOADING_TAG.is_match(tag)) {
+        if !CONSTANT_LOADING_TAG.is_match(tag) {
             return Err(
                 "computes the name of a template that it includes: check that `templates/` has all that it may mean"
                     .to_owned(),
             );
         }
-        let names = strings.captures_iter(tag).filter_map(|found| Some(found.get(1).or(found.get(2))?.as_str()));
+        let names = STRING.captures_iter(tag).filter_map(|found| Some(found.get(1).or(found.get(2))?.as_str()));
         includes.push(names.collect());
     }
     Ok(includes)

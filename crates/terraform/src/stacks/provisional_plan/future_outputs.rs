@@ -4,10 +4,10 @@ use crate::driver::ResourceAction;
 use crate::graph::Stack;
 use crate::stacks::init::{list_code_files, read_code};
 use crate::stacks::{PlanSummary, StackEnvironment};
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 use suil_base::core::CollectMap;
 
 /// An expression whose value and type Terraform does not know during a plan.
@@ -69,7 +69,7 @@ impl PlannedDependency {
 
 /// The names of the outputs in the code of a stack; `None` if suil cannot know all of them.
 pub fn list_declared_outputs(environment: &StackEnvironment, stack: &Stack) -> Option<BTreeSet<String>> {
-    static OUTPUT: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r#"\boutput\s+"?([^"\s]+)"#).ok());
+    static OUTPUT: Lazy<Regex> = lazy_regex!(r#"\boutput\s+"?([^"\s]+)"#);
     let folder = environment.root.join(&Some(stack).filter(|stack| !stack.external)?.path);
     if stack.layer.is_none() {
         return Some(read_code(&folder).ok()?.into_iter().flat_map(|(_, file)| file.outputs.into_keys()).collect());
@@ -81,9 +81,7 @@ pub fn list_declared_outputs(environment: &StackEnvironment, stack: &Stack) -> O
             let text =
                 std::fs::read_to_string(Some(&path).filter(|path| path.extension().is_some_and(|end| end != "json"))?);
             let text = text.ok().filter(|text| !text.contains("file("))?;
-            names.extend(
-                OUTPUT.as_ref()?.captures_iter(&text).filter_map(|found| Some(found.get(1)?.as_str().to_owned())),
-            );
+            names.extend(OUTPUT.captures_iter(&text).filter_map(|found| Some(found.get(1)?.as_str().to_owned())));
         }
     }
     // A template may compute a name.

@@ -7,17 +7,16 @@ use super::state_blocks::StateReader;
 use crate::stacks::TerraformSession;
 use crate::stacks::folder_overlay::FolderOverlay;
 use crate::stacks::init::list_code_files;
-use regex::{Captures, Regex};
+use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
-use std::sync::LazyLock;
 use suil_base::core::{Problem, file};
 
 const BLOCK: &str = "data.terraform_remote_state.";
 const LOCAL: &str = "suil_remote_state_";
 
-static REFERENCE: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"\bdata[ \t]*\.[ \t]*terraform_remote_state[ \t]*\.[ \t]*([A-Za-z0-9_-]+)").ok());
+static REFERENCE: Lazy<Regex> =
+    lazy_regex!(r"\bdata[ \t]*\.[ \t]*terraform_remote_state[ \t]*\.[ \t]*([A-Za-z0-9_-]+)");
 
 /// The differences between the outputs in a state and those that a plan uses.
 #[derive(Clone, PartialEq, Eq, Default)]
@@ -72,14 +71,12 @@ pub fn replace_outputs(
         let copy = overlay.open_folder(&stack.find_run_folder(environment, folder))?;
         for path in list_code_files(&copy)? {
             let text = read_text(&path)?;
-            let changed = REFERENCE.as_ref().map(|reference| {
-                reference.replace_all(&text, |found: &Captures<'_>| {
-                    let (whole, [name]) = found.extract();
-                    let is_replaced = own.iter().any(|(reader, _)| reader.code.name == name);
-                    if is_replaced { format!("local.{LOCAL}{name}") } else { whole.to_owned() }
-                })
+            let changed = REFERENCE.replace_all(&text, |found: &Captures<'_>| {
+                let (whole, [name]) = found.extract();
+                let is_replaced = own.iter().any(|(reader, _)| reader.code.name == name);
+                if is_replaced { format!("local.{LOCAL}{name}") } else { whole.to_owned() }
             });
-            if let Some(changed) = changed.filter(|changed| *changed != text) {
+            if changed != text {
                 FolderOverlay::put(&copy, &path.file_name().unwrap_or_default().to_string_lossy(), &changed)?;
             }
         }

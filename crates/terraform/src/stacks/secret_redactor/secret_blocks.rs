@@ -1,16 +1,16 @@
 //! Redacts long texts, lists and maps in a plan's text whose key is the name of a secret.
 
 use crate::driver::secret_names::COVER;
-use regex::{Captures, Regex};
+use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use std::sync::LazyLock;
-use suil_base::core::secret_names::SECRET_NAMES;
+use suil_base::core::secret_names::compile_with_secret_names;
 
-static OPENED: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    Regex::new(&format!(r#"(?i)(?:{SECRET_NAMES})s?"?[ \t]*(?:=|:)[ \t]*(?:<<[-~]?([A-Za-z_]+)|([\[{{]))$"#)).ok()
+static OPENED: LazyLock<Regex> = LazyLock::new(|| {
+    compile_with_secret_names(r#"(?i){names}s?"?[ \t]*(?:=|:)[ \t]*(?:<<[-~]?([A-Za-z_]+)|([\[{]))$"#)
 });
 
 /// A quoted text, with the characters that would make it a name.
-static QUOTED: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r#"("(?:[^"\\\n]|\\.)*")([ \t]*[=:])?"#).ok());
+static QUOTED: Lazy<Regex> = lazy_regex!(r#"("(?:[^"\\\n]|\\.)*")([ \t]*[=:])?"#);
 
 enum SecretBlock {
     /// Ends at a line with this marker.
@@ -21,10 +21,10 @@ enum SecretBlock {
 
 /// Redacts such blocks.
 pub fn redact_blocks(text: String) -> String {
-    let Some(opened) = OPENED.as_ref().filter(|opened| text.lines().any(|line| opened.is_match(line.trim_end())))
-    else {
+    if !text.lines().any(|line| OPENED.is_match(line.trim_end())) {
         return text;
-    };
+    }
+
     let mut out = String::with_capacity(text.len());
     let mut within: Option<SecretBlock> = None;
     for line in text.split_inclusive('\n') {
@@ -45,7 +45,7 @@ pub fn redact_blocks(text: String) -> String {
             Some(SecretBlock::List(..)) => out.push_str(&redact_quoted(line)),
             _ => out.push_str(line),
         }
-        if let Some(found) = opened.captures(line.trim_end()).filter(|_| within.is_none()) {
+        if let Some(found) = OPENED.captures(line.trim_end()).filter(|_| within.is_none()) {
             within = found.get(1).map(|end| SecretBlock::Text(end.as_str().to_owned()));
             let end = if found.get(2).is_some_and(|open| open.as_str() == "[") { ']' } else { '}' };
             within = within.or(Some(SecretBlock::List(end, indent)));
@@ -60,7 +60,7 @@ fn redact_quoted(line: &str) -> String {
         Some(_) => found.get(0).map_or_else(String::new, |all| all.as_str().to_owned()),
         None => COVER.to_owned(),
     };
-    QUOTED.as_ref().map_or_else(|| COVER.to_owned(), |quoted| quoted.replace_all(line, cover).into_owned())
+    QUOTED.replace_all(line, cover).into_owned()
 }
 
 #[cfg(test)]

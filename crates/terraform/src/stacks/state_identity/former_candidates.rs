@@ -6,9 +6,8 @@ use crate::graph::{FormerState, stack_key};
 use crate::stacks::init::list_code_files;
 use crate::stacks::managed_resources::ManagedResources;
 use crate::stacks::{TerraformFailure, TerraformPlan, TerraformPurpose, TerraformSession};
-use regex::Regex;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use std::collections::BTreeSet;
-use std::sync::LazyLock;
 
 /// The new stacks that may continue a removed one.
 #[derive(Default)]
@@ -122,12 +121,11 @@ impl TerraformSession<'_> {
 
     /// The `from` of the `moved` blocks in the root module, without indexes. A plan without a state does not show them.
     fn list_moved_addresses(&self) -> Vec<String> {
-        static MOVED: LazyLock<Option<Regex>> =
-            LazyLock::new(|| Regex::new(r"\bmoved\s*\{[^}]*?\bfrom\s*=\s*([\w.-]+)").ok());
+        static MOVED: Lazy<Regex> = lazy_regex!(r"\bmoved\s*\{[^}]*?\bfrom\s*=\s*([\w.-]+)");
 
         let files = list_code_files(&self.stack.folder).unwrap_or_default();
         let code: String = files.iter().filter_map(|path| std::fs::read_to_string(path).ok()).collect();
-        let blocks = MOVED.iter().flat_map(|moved| moved.captures_iter(&code));
+        let blocks = MOVED.captures_iter(&code);
         blocks.filter_map(|block| Some(block.get(1)?.as_str().to_owned())).collect()
     }
 }
