@@ -111,8 +111,7 @@ fn serve_github(args: ServeOptions, environment: &server_settings::Environment, 
     let listen = settings.listen;
     let token = read_token(args.token_file.as_deref(), settings.token.clone())?;
     let mut names = args.hosts;
-    let address = settings.base_url.split("://").last().unwrap_or_default();
-    names.push(address.split(['/', ':']).next().unwrap_or_default().to_owned());
+    names.extend(settings.public_host().map(str::to_owned));
     let cancellation = Cancellation::default();
     let Some(app) = &settings.app else { return serve_setup(settings, args.write_app) };
     let app = server_settings::AppSettings {

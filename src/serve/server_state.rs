@@ -9,6 +9,7 @@ use parking_lot::Mutex;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::Problem;
+use suil_github::api::server_settings::remove_scheme;
 use suil_github::http::api_response::ApiError;
 use suil_github::http::blocking_pool::BlockingPool;
 use suil_github::server::authentication::VisibleRepos;
@@ -150,7 +151,7 @@ impl ServerState {
     /// The name of the workspace for users: that of its folder, or of the root of the tree if there is no workspace.
     pub fn name(&self) -> String {
         if let Some(github) = self.github() {
-            return github.settings.base_url.split("://").last().unwrap_or_default().to_owned();
+            return remove_scheme(&github.settings.base_url);
         }
         let folder = self.hosts.as_ref().map_or(self.tree.root(), HostCache::root);
         let folder = folder.canonicalize().unwrap_or_else(|_| folder.to_owned());

@@ -3,6 +3,7 @@
 
 use base64::Engine;
 use chrono::TimeDelta;
+use fluent_uri::Iri;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -149,6 +150,11 @@ pub fn has_app_settings(environment: &Environment) -> bool {
 }
 
 impl ServerSettings {
+    /// The host of the public address.
+    pub fn public_host(&self) -> Option<&str> {
+        Some(Iri::parse(self.base_url.as_str()).ok()?.authority()?.host())
+    }
+
     /// Reads the settings. `listen` comes from the command line.
     ///
     /// # Errors
@@ -427,9 +433,18 @@ fn read_section(reader: &mut SettingsReader, above: &str, found: &mut Vec<FileVa
 
 fn parse_base_url(text: &str) -> Option<String> {
     let text = text.trim_end_matches('/');
-    let (scheme, rest) = text.split_once("://")?;
-    let is_plain = !rest.is_empty() && !rest.contains(|c: char| c.is_whitespace() || "?#@".contains(c));
-    (matches!(scheme, "http" | "https") && is_plain).then(|| text.to_owned())
+    let address = Iri::parse(text).ok()?;
+    let server = address.authority()?;
+
+    let is_web = matches!(address.scheme().as_str(), "http" | "https") && !server.host().is_empty();
+    let is_plain = !server.has_userinfo() && !address.has_query() && !address.has_fragment();
+    (is_web && is_plain).then(|| text.to_owned())
+}
+
+/// Returns the host, port and path of an address of the settings.
+pub fn remove_scheme(url: &str) -> String {
+    let Ok(address) = Iri::parse(url) else { return url.to_owned() };
+    format!("{}{}", address.authority().map_or("", |server| server.as_str()), address.path())
 }
 
 /// Reads PEM, PEM with `\n` as two characters, or base64 of PEM.

@@ -2,6 +2,7 @@
 //! than three tags are pushed at once, so all tags are read again each time.
 
 use crate::api::repository::Repository;
+use crate::api::server_settings::remove_scheme;
 use crate::api::work_error::WorkError;
 use crate::store::github_server::GithubServer;
 use crate::store::repositories::find_repository_by_name;
@@ -31,8 +32,8 @@ pub struct StoredTags<'a>(pub &'a GithubServer);
 
 impl VersionSource for StoredTags<'_> {
     fn names(&self, address: &str) -> Result<GitRemoteRefs, Problem> {
-        let host = self.0.settings.web_url.split("://").last().unwrap_or_default();
-        let name = parse_repository(address).filter(|_| address.contains(host));
+        let host = remove_scheme(&self.0.settings.web_url);
+        let name = parse_repository(address).filter(|_| address.contains(&host));
         let repo = name.map(|name| find_repository_by_name(&self.0.database, &name)).transpose()?.flatten();
         let tags = repo.map(|repo| self.0.database.value(&to_value_name(repo.id))).transpose()?.flatten();
         let tags = tags.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();

@@ -1,4 +1,7 @@
 //! Distinguishes stores that have states with the same names: by endpoint, cluster or table.
+//!
+//! Addresses are cut as text here. The results are the stored names of states, which must never change, also for values
+//! that a parser of URIs refuses: an endpoint without a scheme, several hosts, a password with `/`.
 
 use super::stack_key;
 use crate::hcl::{BackendSettings, HclLiteral};

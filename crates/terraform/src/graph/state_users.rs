@@ -49,7 +49,7 @@ pub fn is_file_of_tree(place: &str) -> bool {
 const SCHEMES: [&str; 12] =
     ["s3", "gcs", "azurerm", "pg", "local", "consul", "kubernetes", "remote", "oss", "cos", "oci", "inmem"];
 
-/// Parses a URI such as `s3://bucket/object`.
+/// Parses a place such as `s3://bucket/object`. It only looks like a URI: the name of the object is not escaped.
 fn parse_place(uri: &str) -> Option<StateLocation> {
     let (name, more) = uri.split_once('?').unwrap_or((uri, ""));
     let (store, prefix) = more.split_once("workspace_key_prefix=").unwrap_or((more, ""));

@@ -1,6 +1,7 @@
 //! HTTPS requests to module registries: a `GET` with JSON in the response. Nothing is sent through a proxy, and no
 //! connection is reused.
 
+use fluent_uri::{Uri, UriRef};
 use std::io::ErrorKind;
 use std::time::Duration;
 use suil_base::core::Problem;
@@ -21,50 +22,39 @@ const MAX_BODY: u64 = 16 * 1024 * 1024;
 /// The largest number of redirects to follow.
 const MAX_REDIRECTS: usize = 5;
 
-/// An address: `https://host[:port]/path?query`.
+/// An address for HTTPS, with a host and without a login.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct Url {
+pub struct HttpsAddress(Uri<String>);
+
+impl HttpsAddress {
+    /// `None` if the text has another scheme or is not an address.
+    pub fn parse(text: &str) -> Option<HttpsAddress> {
+        let address = Uri::parse(text).ok()?;
+        let has_plain_host =
+            address.authority().is_some_and(|server| !server.host().is_empty() && !server.has_userinfo());
+        (address.scheme().as_str() == "https" && has_plain_host)
+            .then(|| HttpsAddress(address.strip_fragment().to_owned()))
+    }
+
+    /// Resolves the `target` of a link or a redirect from this address.
+    pub fn join(&self, target: &str) -> Option<HttpsAddress> {
+        let address = UriRef::parse(target).ok()?.resolve_against(&self.0).ok()?;
+        HttpsAddress::parse(address.as_str())
+    }
+
     /// `host`, or `host:port`.
-    pub host: String,
-    /// From the first slash.
-    pub path: String,
-}
-
-impl Url {
-    /// An address on a host.
-    pub fn new(host: &str, path: &str) -> Url {
-        Url { host: host.to_owned(), path: path.to_owned() }
+    pub fn server(&self) -> &str {
+        self.0.authority().map_or("", |server| server.as_str())
     }
 
-    /// Resolves the `target` of a link or a redirect from this address. `None` if it has another scheme or is not an
-    /// address.
-    pub fn join(&self, target: &str) -> Option<Url> {
-        if target.contains(|c: char| c.is_ascii_control() || c == ' ') {
-            return None;
-        }
-        let target = target.split('#').next().unwrap_or_default();
-        let (host, path) = match target.strip_prefix("https://").or_else(|| target.strip_prefix("//")) {
-            Some(rest) => match rest.find(['/', '?']) {
-                Some(at) => (rest.get(..at)?.to_owned(), rest.get(at..)?.to_owned()),
-                None => (rest.to_owned(), String::new()),
-            },
-            None if target.contains("://") => return None,
-            None if target.starts_with('/') => (self.host.clone(), target.to_owned()),
-            None => {
-                let folder = self.path.split('?').next().unwrap_or_default();
-                let folder = folder.rfind('/').and_then(|at| folder.get(..=at)).unwrap_or("/");
-                (self.host.clone(), format!("{folder}{target}"))
-            }
-        };
-        let plain = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | ':' | '[' | ']' | '_');
-        let path = if path.starts_with('/') { path } else { format!("/{path}") };
-        (!host.is_empty() && host.chars().all(plain)).then_some(Url { host, path })
+    pub fn path(&self) -> &str {
+        self.0.path().as_str()
     }
 }
 
-impl std::fmt::Display for Url {
+impl std::fmt::Display for HttpsAddress {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "https://{}{}", self.host, self.path)
+        f.write_str(self.0.as_str())
     }
 }
 
@@ -85,11 +75,11 @@ impl HttpsClient {
     ///
     /// # Errors
     /// There is no response, or its status is not 200.
-    pub fn get(&self, url: &Url, token: Option<&str>) -> Result<(Url, Vec<u8>), Problem> {
+    pub fn get(&self, url: &HttpsAddress, token: Option<&str>) -> Result<(HttpsAddress, Vec<u8>), Problem> {
         let mut here = url.clone();
         for _ in 0..=MAX_REDIRECTS {
             let failed = |e: Error| Problem::new(format!("`{here}` gives no answer: {}", to_message(&e)));
-            let token = token.filter(|_| here.host == url.host);
+            let token = token.filter(|_| here.server() == url.server());
             let response = send_request(&self.agent, &here.to_string(), token).map_err(failed)?;
             let target = response.headers().get(header::LOCATION).and_then(|target| target.to_str().ok());
             match (response.status().as_u16(), target) {
@@ -239,13 +229,15 @@ mod tests {
 
     #[test]
     fn a_target_is_an_address_of_tls_or_none() {
-        let here = Url::new("a.example:8443", "/v1/modules/");
+        let here = HttpsAddress::parse("https://a.example:8443/v1/modules/").expect("an address");
         let of = |target: &str| here.join(target).map(|url| url.to_string());
         for (target, want) in [
             ("/v2", Some("https://a.example:8443/v2")),
             ("x/y?z", Some("https://a.example:8443/v1/modules/x/y?z")),
-            ("https://b.example", Some("https://b.example/")),
-            ("https://b.example?x", Some("https://b.example/?x")),
+            ("../x", Some("https://a.example:8443/v1/x")),
+            ("/x?from=https://b.example", Some("https://a.example:8443/x?from=https://b.example")),
+            ("https://b.example", Some("https://b.example")),
+            ("https://b.example?x", Some("https://b.example?x")),
             ("//b.example/x#y", Some("https://b.example/x")),
             ("http://b.example/x", None),
             ("file:///etc/passwd", None),

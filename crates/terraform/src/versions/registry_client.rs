@@ -1,6 +1,6 @@
 //! Lists the versions of modules in registries, with Terraform's registry protocol.
 
-use super::https_client::{HttpsClient, Url};
+use super::https_client::{HttpsAddress, HttpsClient};
 use parking_lot::Mutex;
 use serde_json::Value;
 use std::collections::HashMap;
@@ -17,7 +17,7 @@ pub type RegistryTokens<'a> = &'a (dyn Fn(&str) -> Option<String> + Sync);
 pub struct RegistryClient<'a> {
     tokens: RegistryTokens<'a>,
     web: OnceLock<Result<HttpsClient, Problem>>,
-    hosts: Mutex<HashMap<String, Url>>,
+    hosts: Mutex<HashMap<String, HttpsAddress>>,
 }
 
 impl<'a> RegistryClient<'a> {
@@ -37,7 +37,7 @@ impl<'a> RegistryClient<'a> {
         };
         let list = self.find_modules_url(host)?;
         let odd = || Problem::new(format!("the registry `{host}` does not offer modules"));
-        let url = list.join(&format!("{}/{module}/versions", list.path.trim_end_matches('/'))).ok_or_else(odd)?;
+        let url = list.join(&format!("{}/{module}/versions", list.path().trim_end_matches('/'))).ok_or_else(odd)?;
         let told = self.get_json(&url)?;
         let all = told.get("modules").and_then(Value::as_array).into_iter().flatten();
         let all = all.filter_map(|module| module.get("versions").and_then(Value::as_array)).flatten();
@@ -45,11 +45,12 @@ impl<'a> RegistryClient<'a> {
     }
 
     /// Returns the address at which a host lists modules.
-    fn find_modules_url(&self, host: &str) -> Result<Url, Problem> {
+    fn find_modules_url(&self, host: &str) -> Result<HttpsAddress, Problem> {
         if let Some(known) = self.hosts.lock().get(host) {
             return Ok(known.clone());
         }
-        let here = Url::new(host, "/.well-known/terraform.json");
+        let here = HttpsAddress::parse(&format!("https://{host}/.well-known/terraform.json"))
+            .ok_or_else(|| Problem::new(format!("`{host}` is not a valid host of a registry")))?;
         let told = self.get_json(&here)?;
         let target = told.get("modules.v1").and_then(Value::as_str);
         let url = target.and_then(|target| here.join(target));
@@ -60,9 +61,9 @@ impl<'a> RegistryClient<'a> {
         Ok(url)
     }
 
-    fn get_json(&self, url: &Url) -> Result<Value, Problem> {
+    fn get_json(&self, url: &HttpsAddress) -> Result<Value, Problem> {
         let web = self.web.get_or_init(HttpsClient::new).as_ref().map_err(Problem::clone)?;
-        let (at, body) = web.get(url, (self.tokens)(&url.host).as_deref())?;
+        let (at, body) = web.get(url, (self.tokens)(url.server()).as_deref())?;
         serde_json::from_slice(&body).map_err(|e| Problem::new(format!("the response of `{at}` is not JSON: {e}")))
     }
 }

@@ -102,7 +102,8 @@ fn normalize_path(path: &str) -> String {
     if root.is_empty() && parts.is_empty() { ".".to_owned() } else { format!("{root}{}", parts.join("/")) }
 }
 
-/// One part of an address with a scheme and a host.
+/// One part of an address with a scheme and a host. Like Python's `urlsplit`, and unlike a parser of URIs, it takes any
+/// characters and leaves them as they are.
 fn split_url(_: &mut State, call: &FilterCall) -> FilterResult {
     let url = call.input_string()?;
     let (url, fragment) = url.split_once('#').unwrap_or((url, ""));

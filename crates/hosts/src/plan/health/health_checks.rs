@@ -5,6 +5,7 @@ use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
 use crate::resource::node_text::OutputFilter;
 use crate::resource::{HealthProbe, ResourceId};
+use fluent_uri::Iri;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -152,7 +153,7 @@ impl HealthAnswers {
 }
 
 pub fn find_host(url: &str) -> Option<&str> {
-    url.split_once("://")?.1.split(['/', ':']).next()
+    Some(Iri::parse(url).ok()?.authority()?.host())
 }
 
 impl AnswerPace {
@@ -491,6 +492,20 @@ mod tests {
         for (old_address, losses) in [("", 1), ("0\thttp://a/\t301\n", 1), ("0\thttp://a/\t200\n", 0)] {
             let after = HealthReading::parse(&format!("{old_address}0\thttps://a/\t404\n"), &checks);
             assert_eq!(checks.find_losses(&before, &after, &ServiceIntents::default()).len(), losses, "{old_address}");
+        }
+    }
+
+    #[test]
+    fn the_host_of_an_address_has_no_login_and_no_port() {
+        for (url, host) in [
+            ("https://shop.example.com:8443/health", Some("shop.example.com")),
+            ("http://[::1]/", Some("[::1]")),
+            ("http://kim:x@shop/", Some("shop")),
+            ("http://shop?from=a:b", Some("shop")),
+            ("http://bücher.example/ü", Some("bücher.example")),
+            ("", None),
+        ] {
+            assert_eq!(find_host(url), host, "{url}");
         }
     }
 }

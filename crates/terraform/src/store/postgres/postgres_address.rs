@@ -1,8 +1,12 @@
 //! Parses the address of a server, and formats it without its password.
+//!
+//! libpq's addresses are not URIs, so no library for those reads them: they may list several hosts with ports, and a
+//! password may contain `/` and `?`.
 
 use super::libpq_env;
 use super::tls_verification::TlsVerification;
 use crate::store::StoreServer;
+use percent_encoding::percent_decode_str;
 use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
@@ -61,12 +65,12 @@ impl PostgresAddress {
             match pair.split_once('=') {
                 Some(("sslmode", value)) => mode = Some(value.to_owned()),
                 Some(("sslrootcert", "system")) => roots = None,
-                Some(("sslrootcert", file)) => roots = Some(PathBuf::from(decode_percent(file))),
+                Some(("sslrootcert", file)) => roots = Some(decode_path(file)),
                 // tokio-postgres only knows the older names of these.
                 Some(("target_session_attrs", "primary")) => others.push("target_session_attrs=read-write"),
                 Some(("target_session_attrs", "standby")) => others.push("target_session_attrs=read-only"),
                 Some(("target_session_attrs", "prefer-standby")) => others.push("target_session_attrs=any"),
-                Some(("passfile", file)) => passwords = Some(PathBuf::from(decode_percent(file))),
+                Some(("passfile", file)) => passwords = Some(decode_path(file)),
                 _ => others.push(pair),
             }
         }
@@ -230,17 +234,9 @@ fn format_place(config: &Config) -> String {
     format!("postgres://{}/{database}{folder}", hosts.join(","))
 }
 
-/// Replaces `%2F` and other escapes in a value.
-fn decode_percent(value: &str) -> String {
-    let bytes = value.as_bytes();
-    let mut out = Vec::with_capacity(bytes.len());
-    let mut at = 0;
-    while let Some(byte) = bytes.get(at) {
-        let code = value.get(at + 1..at + 3).filter(|_| *byte == b'%').and_then(|hex| u8::from_str_radix(hex, 16).ok());
-        out.push(code.unwrap_or(*byte));
-        at += if code.is_some() { 3 } else { 1 };
-    }
-    String::from_utf8_lossy(&out).into_owned()
+/// Reads a path in which `%2F` and other escapes stand for characters.
+fn decode_path(value: &str) -> PathBuf {
+    percent_decode_str(value).decode_utf8_lossy().into_owned().into()
 }
 
 #[cfg(test)]
