@@ -168,7 +168,8 @@ fn read_dotenv(root: &Path) -> Result<BTreeMap<String, Zeroizing<String>>, Probl
         Err(e) if e.kind() == std::io::ErrorKind::NotFound => return Ok(BTreeMap::new()),
         Err(e) => return Err(Problem::io("read", Path::new(".env"), &e).into()),
     };
-    let Ok(text) = std::str::from_utf8(&bytes) else {
+    // UTF-16 without a byte-order mark may be valid UTF-8, but it is full of NUL.
+    let Some(text) = std::str::from_utf8(&bytes).ok().filter(|text| !text.contains('\0')) else {
         return Err(Problem::new("`.env` is not UTF-8").help("save the file as UTF-8").into());
     };
     let text = strip_byte_order_mark(text);

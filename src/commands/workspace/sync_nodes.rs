@@ -112,7 +112,7 @@ fn loses_roles_or_address(old: &PlainValue, new: &PlainValue, target: &SyncTarge
 pub fn read_host_list(source: &Path) -> Result<Zeroizing<String>, Problem> {
     let bytes = read_input(source)?;
     let text = decode_source_text(source, &bytes).map_err(|problem| Problem { place: None, ..problem })?;
-    Ok(Zeroizing::new(normalize_source_text(text).to_string()))
+    Ok(Zeroizing::new(normalize_source_text(&text).to_string()))
 }
 
 pub(super) fn parse_host_list(text: &str, target: &SyncTarget) -> Result<ListedHosts, Problem> {

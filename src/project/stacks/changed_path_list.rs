@@ -1,6 +1,7 @@
 //! Reads lists of changed paths from git: `--name-only` or `--name-status`, in lines or with `-z`.
 
 use std::path::Path;
+use suil_base::core::source_text::{decode_lossily, strip_byte_order_mark};
 use suil_base::core::{Problem, Problems};
 use suil_base::git::GitChange;
 
@@ -13,8 +14,7 @@ pub fn read_changed_paths(file: &Path) -> Result<Vec<GitChange>, Problems> {
         false => suil_base::core::file::read_file_or_pipe(file).map(|content| bytes = content),
     };
     read.map_err(|e| Problem::io("read", if stdin { Path::new("stdin") } else { file }, &e))?;
-    let text = String::from_utf8_lossy(&bytes);
-    Ok(parse_changed_paths(suil_base::core::source_text::strip_byte_order_mark(&text)))
+    Ok(parse_changed_paths(strip_byte_order_mark(&decode_lossily(&bytes))))
 }
 
 fn parse_changed_paths(text: &str) -> Vec<GitChange> {

@@ -28,16 +28,24 @@ fn scripts_and_blocks_are_text_and_other_files_stay_as_they_are() {
 }
 
 #[test]
-fn a_text_in_utf16_is_refused() {
+fn utf16_is_read_only_with_its_byte_order_mark() {
     let sandbox = NodeSandbox::new(&[]);
     sandbox.write("files/text", "");
-    let bytes = Vec::from_iter("\u{feff}#!/bin/sh\n".encode_utf16().flat_map(u16::to_le_bytes));
-    fs::write(sandbox.path().join("files/text"), bytes).expect("written");
+    let save_as_utf16 = |text: &str| {
+        let bytes = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+        fs::write(sandbox.path().join("files/text"), bytes).expect("written");
+    };
 
-    for name in ["block @/conf", "unit a.service", "cron a", "sudoer a", "file @/script"] {
+    save_as_utf16("#!/bin/sh\n");
+    for name in ["block @/conf", "unit a.service", "cron a", "sudoer a"] {
         sandbox.resources(&[&format!("{name}: {{source: text}}")]);
-        assert_says(&sandbox.suil(&["validate"]).expect(1), &["`files/text` is not UTF-8", "UTF-16"]);
+        assert_says(&sandbox.suil(&["validate"]).expect(1), &["`files/text` is not UTF-8", "save the file as UTF-8"]);
     }
+
+    save_as_utf16("\u{feff}#!/bin/sh\r\necho ü\r\n");
+    sandbox.resources(&["file @/script: {source: text}"]);
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file("script"), "#!/bin/sh\necho ü\n");
 }
 
 #[test]

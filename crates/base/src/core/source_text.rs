@@ -1,28 +1,35 @@
 //! The text of files that people write: data, code and templates.
 
 use super::{FileId, Place, Problem};
+use encoding_rs::{Encoding, UTF_8};
 use std::borrow::Cow;
 use std::path::Path;
 
-/// Returns the text of a file. A byte-order mark stays in it.
+/// Returns the text of a file: UTF-8, or what its byte-order mark says. The mark stays in the text.
 ///
 /// # Errors
-/// The text is not UTF-8, or has a merge conflict of git: with the first place.
-pub fn decode_source_text<'a>(path: &Path, bytes: &'a [u8]) -> Result<&'a str, Problem> {
-    if let Some(text) = decode_utf16(bytes) {
-        return Err(Problem::new(format!("`{}` is not UTF-8", path.display()))
-            .at(Place::start(FileId::new(path, text)))
-            .expected("expected UTF-8, found UTF-16")
-            .help("save the file as UTF-8"));
+/// The file has another encoding, or a merge conflict of git: with the first place.
+pub fn decode_source_text<'a>(path: &Path, bytes: &'a [u8]) -> Result<Cow<'a, str>, Problem> {
+    let encoding = find_encoding(bytes);
+    let (text, is_malformed) = encoding.decode_without_bom_handling(bytes);
+
+    // No text contains NUL. Without this rule, UTF-16 that has no mark would pass for UTF-8 and confuse the parser.
+    if is_malformed || text.contains('\0') {
+        return Err(describe_wrong_encoding(path, bytes, encoding, &text));
     }
-    let text = std::str::from_utf8(bytes).map_err(|error| describe_wrong_byte(path, bytes, error.valid_up_to()))?;
-    match find_merge_conflict(text) {
+
+    match find_merge_conflict(&text) {
         None => Ok(text),
         Some(line) => Err(Problem::new(format!("`{}` has a merge conflict of git", path.display()))
-            .at(Place { file: FileId::new(path, text), line, column: 1, width: MARKER_LENGTH })
+            .at(Place { file: FileId::new(path, &*text), line, column: 1, width: MARKER_LENGTH })
             .expected("expected one of the two versions")
             .help("edit the file, and remove the lines with `<<<<<<<`, `=======` and `>>>>>>>`")),
     }
+}
+
+/// Returns the same text as [`decode_source_text`], with `�` for what is malformed.
+pub fn decode_lossily(bytes: &[u8]) -> Cow<'_, str> {
+    find_encoding(bytes).decode_without_bom_handling(bytes).0
 }
 
 /// Returns `text` without the byte-order mark that Notepad and PowerShell write at the start of a file.
@@ -44,32 +51,25 @@ pub fn normalize_source_text(text: &str) -> Cow<'_, str> {
     }
 }
 
-/// The text, if the bytes are UTF-16, which editors of Windows write with and without a byte-order mark.
-fn decode_utf16(bytes: &[u8]) -> Option<String> {
-    let is_big_endian = match bytes {
-        [0xff, 0xfe, ..] => false,
-        [0xfe, 0xff, ..] => true,
-        [0, second, ..] if *second != 0 => true,
-        [first, 0, third, ..] if *first != 0 && *third != 0 => false,
-        _ => return None,
-    };
-    let units = bytes
-        .as_chunks()
-        .0
-        .iter()
-        .map(|&pair| if is_big_endian { u16::from_be_bytes(pair) } else { u16::from_le_bytes(pair) });
-    let text: String = char::decode_utf16(units).map(|c| c.unwrap_or(char::REPLACEMENT_CHARACTER)).collect();
-    Some(text.trim_start_matches('\u{feff}').to_owned())
+fn find_encoding(bytes: &[u8]) -> &'static Encoding {
+    Encoding::for_bom(bytes).map_or(UTF_8, |(encoding, _)| encoding)
 }
 
-fn describe_wrong_byte(path: &Path, bytes: &[u8], at: usize) -> Problem {
-    let file = FileId::new(path, String::from_utf8_lossy(bytes).into_owned());
-    let good = bytes.get(..at).and_then(|b| std::str::from_utf8(b).ok()).unwrap_or_default();
-    let byte = bytes.get(at).copied().unwrap_or_default();
-    Problem::new(format!("`{}` is not UTF-8", path.display()))
-        .at(find_end(file, good))
-        .expected(format!("expected UTF-8, found the byte 0x{byte:02x} at offset {at}"))
-        .help("save the file as UTF-8")
+fn describe_wrong_encoding(path: &Path, bytes: &[u8], encoding: &'static Encoding, lossy_text: &str) -> Problem {
+    let name = encoding.name();
+    let problem = Problem::new(format!("`{}` is not {name}", path.display())).help("save the file as UTF-8");
+    let file = FileId::new(path, lossy_text);
+    if encoding != UTF_8 {
+        return problem.at(Place::start(file)).expected(format!("expected {name}, as the byte-order mark says"));
+    }
+
+    let valid_text = bytes.utf8_chunks().next().map_or("", |chunk| chunk.valid());
+    let good_text = valid_text.split('\0').next().unwrap_or_default();
+    let offset = good_text.len();
+    let byte = bytes.get(offset).copied().unwrap_or_default();
+    problem
+        .at(find_end(file, good_text))
+        .expected(format!("expected UTF-8, found the byte 0x{byte:02x} at offset {offset}"))
 }
 
 /// The place after `text`, which is the start of the file.
@@ -103,18 +103,33 @@ mod tests {
             let line = place.source_line().unwrap_or_default();
             format!("{place} {line} | {} | {}", problem.what, problem.expected.unwrap_or_default())
         };
-        decode_source_text(Path::new("a.yaml"), bytes).map(str::to_owned).map_err(show)
+        decode_source_text(Path::new("a.yaml"), bytes).map(Cow::into_owned).map_err(show)
+    }
+
+    fn to_utf16(text: &str) -> [Vec<u8>; 2] {
+        [u16::to_le_bytes, u16::to_be_bytes].map(|to_bytes| text.encode_utf16().flat_map(to_bytes).collect())
+    }
+
+    #[test]
+    fn a_byte_order_mark_decides_the_encoding() {
+        let text = "\u{feff}a: ü\n";
+        assert_eq!(read(text.as_bytes()).as_deref(), Ok(text));
+
+        for bytes in to_utf16(text) {
+            assert_eq!(read(&bytes).as_deref(), Ok(text));
+
+            let message = read(&bytes[..bytes.len() - 1]).expect_err("half a character");
+            assert!(message.contains("`a.yaml` is not UTF-16"), "{message}");
+        }
     }
 
     #[test]
     fn a_file_in_another_encoding_is_named_with_a_readable_line() {
-        let utf16 =
-            |to_bytes: fn(u16) -> [u8; 2], text: &str| text.encode_utf16().flat_map(to_bytes).collect::<Vec<u8>>();
-        let want = Err("a.yaml:1:1 a: ü | `a.yaml` is not UTF-8 | expected UTF-8, found UTF-16".to_owned());
-        for text in ["a: ü\n", "\u{feff}a: ü\n"] {
-            assert_eq!(read(&utf16(u16::to_le_bytes, text)), want, "{text:?}");
-            assert_eq!(read(&utf16(u16::to_be_bytes, text)), want, "{text:?}");
+        for bytes in ["a: 1\n", "a: ü\n"].into_iter().flat_map(to_utf16) {
+            let message = read(&bytes).expect_err("no mark");
+            assert!(message.contains("`a.yaml` is not UTF-8 | expected UTF-8, found the byte 0x00"), "{message}");
         }
+
         let want =
             "a.yaml:2:5 b: M\u{fffd}ller | `a.yaml` is not UTF-8 | expected UTF-8, found the byte 0xfc at offset 9";
         assert_eq!(read(b"a: 1\nb: M\xfcller\n"), Err(want.to_owned()));

@@ -44,7 +44,7 @@ impl TemplateFolder {
         let path = format!("templates/{name}");
         let Some(bytes) = self.files.read(&path)? else { return Ok(None) };
         let shown = self.files.display_path(&path);
-        let text = normalize_source_text(decode_source_text(&shown, &bytes)?).into_owned();
+        let text = normalize_source_text(&decode_source_text(&shown, &bytes)?).into_owned();
         let template = Arc::new(TemplateFile { file: FileId::new(shown, text), bytes });
         known.insert(name.to_owned(), Arc::clone(&template));
         Ok(Some(template))

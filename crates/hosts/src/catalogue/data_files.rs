@@ -6,6 +6,7 @@ use crate::library::ModuleOrigin;
 use std::collections::BTreeSet;
 use std::fs;
 use std::path::{Path, PathBuf};
+use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{OrderBy, Problem, Problems, Result, file, file_tree::TreeBounds};
 use suil_base::data::yaml::is_variable_file;
 
@@ -40,7 +41,7 @@ impl DataFile {
     /// True if the file may contain secrets. Files that nothing reads, or that are reached through a symlink out of the
     /// workspace, may have any format: they count only if they contain the marker of a secret.
     fn may_hold_secrets(&self, bytes: &[u8], is_inside: bool) -> bool {
-        self.read && is_inside || bytes.windows(5).any(|five| five == b"!ENC[")
+        self.read && is_inside || decode_lossily(bytes).contains("!ENC[")
     }
 }
 

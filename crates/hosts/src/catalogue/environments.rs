@@ -6,6 +6,7 @@ use super::node_file::NodeFile;
 use super::workspace::{Workspace, build_path};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{Place, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{LookupQuery, YamlValue};
 
@@ -116,7 +117,7 @@ impl Workspace {
             Ok(file) => file.environment.as_deref().map(str::to_owned),
             Err(_) => {
                 let bytes = self.data_file(&build_path(self.hierarchy().node(), node))?;
-                environments.guess(&String::from_utf8_lossy(&bytes))
+                environments.guess(&decode_lossily(&bytes))
             }
         }
     }

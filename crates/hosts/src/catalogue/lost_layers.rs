@@ -7,6 +7,7 @@ use super::layer_pattern::{LayerPattern, PatternVariable};
 use super::name_glob::NameGlob;
 use super::{NodeEntry, Workspace};
 use std::collections::BTreeMap;
+use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{Problem, digest, file, source_text::normalize_source_text};
 
 /// The digest of each layer, by its path below `data/`.
@@ -82,7 +83,7 @@ impl Workspace {
 
     fn find_content(&self, digest: &str) -> Vec<String> {
         let has_content = |path: &String| {
-            self.data_file(path).is_some_and(|bytes| self.digest_layer(&String::from_utf8_lossy(&bytes)) == digest)
+            self.data_file(path).is_some_and(|bytes| self.digest_layer(&decode_lossily(&bytes)) == digest)
         };
         let is_backup = |path: &String| ["~", ".bak", ".orig"].iter().any(|ending| path.ends_with(ending));
         self.all_data_files().into_iter().flatten().filter(|path| !is_backup(path)).filter(has_content).collect()

@@ -7,6 +7,7 @@ use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::nearest::is_misspelling;
+use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{Place, Problem};
 use suil_base::data::YamlValue;
 
@@ -85,7 +86,7 @@ fn list_template_names(workspace: &Workspace, variables: &BTreeMap<Arc<str>, Pla
 
     for path in module.walk("templates").unwrap_or_default() {
         let Ok(Some(bytes)) = module.read(&path) else { continue };
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode_lossily(&bytes);
         for (start, end) in [("{{", "}}"), ("{%", "%}")] {
             for code in text.split(start).skip(1).filter_map(|rest| rest.split(end).next()) {
                 let may_be_undefined = code.contains("default") || code.contains("defined");
@@ -101,7 +102,7 @@ fn list_template_names(workspace: &Workspace, variables: &BTreeMap<Arc<str>, Pla
 fn list_data_names(workspace: &Workspace) -> BTreeSet<String> {
     let mut names = BTreeSet::new();
     for bytes in workspace.data_files().unwrap_or_default().iter().filter_map(|path| workspace.data_file(path)) {
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode_lossily(&bytes);
         names.extend(text.split("vars.").skip(1).filter_map(|rest| split_words(rest).next()).map(str::to_owned));
     }
     names

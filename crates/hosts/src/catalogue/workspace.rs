@@ -26,6 +26,7 @@ use crate::library::{ModuleDir, ModuleLibrary};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
+use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{
     Place, Problem, Problems, Result,
     digest::sha256,
@@ -478,7 +479,7 @@ impl Workspace {
     pub fn guess_roles(&self, node: &str) -> Vec<String> {
         let path = format!("data/{}", build_path(self.hierarchy.node(), node));
         let Ok(bytes) = self.tree.read(&path) else { return Vec::new() };
-        let text = String::from_utf8_lossy(&bytes);
+        let text = decode_lossily(&bytes);
         let mut lines = text.lines();
         let Some((key, rest)) = lines.find_map(|line| line.split_once(':').filter(|(key, _)| is_role_key(key))) else {
             return Vec::new();

@@ -9,7 +9,7 @@ use suil_base::core::{Problem, file};
 const MARKED_SHEBANGS: [&[u8]; 3] = [b"\xef\xbb\xbf#!", b"\xff\xfe#\0!\0", b"\xfe\xff\0#\0!"];
 const BYTE_ORDER_MARKS: [&[u8]; 3] = [b"\xef\xbb\xbf", b"\xff\xfe", b"\xfe\xff"];
 
-/// Returns the text without a byte-order mark, and with LF line ends. Text that is not UTF-8 is an error.
+/// Returns the text as UTF-8, without a byte-order mark, and with LF line ends.
 pub(super) fn read_as_text(shown_path: &Path, content: FileContent) -> Result<FileContent, Problem> {
     let bytes = match &content {
         FileContent::Bytes(bytes) => bytes.to_vec(),
@@ -18,7 +18,7 @@ pub(super) fn read_as_text(shown_path: &Path, content: FileContent) -> Result<Fi
     };
 
     let text = decode_source_text(shown_path, &bytes)?;
-    Ok(FileContent::Bytes(normalize_source_text(text).as_bytes().into()))
+    Ok(FileContent::Bytes(normalize_source_text(&text).as_bytes().into()))
 }
 
 /// True for a script that Linux cannot run as it was saved. Only its first line counts, since an installer may end in binary data.

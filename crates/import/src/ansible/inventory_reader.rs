@@ -456,7 +456,7 @@ fn split_host_line(line: &str) -> Option<Vec<String>> {
 /// Reads a file that a person wrote; `shown` is its path in messages.
 pub fn read_source_text(path: &Path, shown: &str) -> Result<String, Problem> {
     let bytes = file::read(path).map_err(|error| Problem::io("read", path, &error))?;
-    decode_source_text(Path::new(shown), &bytes).map(|text| normalize_source_text(text).into_owned())
+    decode_source_text(Path::new(shown), &bytes).map(|text| normalize_source_text(&text).into_owned())
 }
 
 /// The path of a folder without links and dots. An empty path is the current folder.

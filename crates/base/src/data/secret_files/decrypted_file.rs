@@ -4,6 +4,7 @@ use super::super::secret::{self, Plaintext, Recipients, SecretKeys, Vault};
 use super::super::yaml::find_secrets;
 use super::super::yaml::secret_span::{SecretContent, SecretSpan};
 use super::ciphertext_layout::format_like_old;
+use crate::core::source_text::decode_lossily;
 use crate::core::{Mask, Problem, Problems, Result};
 use std::path::Path;
 use std::sync::Arc;
@@ -35,7 +36,7 @@ impl DecryptedFile {
             return Err(problems);
         }
         // The finder took it for text, so it is.
-        Ok(DecryptedFile { text: String::from_utf8_lossy(bytes).into_owned(), secrets })
+        Ok(DecryptedFile { text: decode_lossily(bytes).into_owned(), secrets })
     }
 
     /// The number of secrets in the file.

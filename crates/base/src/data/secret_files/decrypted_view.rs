@@ -4,6 +4,7 @@ use super::super::secret::{self, DecryptFailure, Plaintext, SecretKeys};
 use super::super::yaml::secret_span::{OPEN, SecretContent, SecretSpan, SecretStyle};
 use super::super::yaml::{find_secrets, find_view_secrets};
 use super::{find_key_column, plaintext_format, replace_ranges};
+use crate::core::source_text::decode_lossily;
 use crate::core::{Problem, Problems, Result, problem::ProblemKind};
 use std::path::{Path, PathBuf};
 use zeroize::Zeroizing;
@@ -27,7 +28,7 @@ impl DecryptedView {
     /// The file is invalid, or it has secrets and none of them can be decrypted.
     pub fn decrypt(path: &Path, bytes: &[u8], keys: Option<&SecretKeys>) -> Result<DecryptedView> {
         let found = find_secrets(path, bytes)?;
-        let source = String::from_utf8_lossy(bytes).into_owned();
+        let source = decode_lossily(bytes).into_owned();
         let (mut open, mut closed) = (Vec::new(), Problems::new());
         for span in found {
             match decrypt_secret(&source, &span, keys) {

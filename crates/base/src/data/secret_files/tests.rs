@@ -17,6 +17,19 @@ fn path() -> &'static Path {
     Path::new("x.yaml")
 }
 
+#[test]
+fn a_file_in_utf16_is_rekeyed_and_becomes_utf8() {
+    let (keys, recipients) = &*PAIR;
+    let marker = encrypt(b"sesame", recipients).expect("sealed").marker();
+    let text = format!("\u{feff}name: Müller\npassword: {marker}\n");
+    let bytes = Vec::from_iter(text.encode_utf16().flat_map(u16::to_le_bytes));
+
+    let opened = DecryptedFile::read(path(), &bytes, keys).expect("opened");
+    let rekeyed = String::from_utf8(opened.encrypt_for(path(), recipients).expect("sealed")).expect("UTF-8");
+    assert_eq!(blank(&rekeyed), blank(&text));
+    assert_eq!(DecryptedFile::read(path(), rekeyed.as_bytes(), keys).expect("opened").count(), 1);
+}
+
 /// Every ciphertext of a loaded tree.
 fn loaded(tree: &TaggedValue, found: &mut BTreeSet<String>) {
     match &tree.content {

@@ -48,7 +48,8 @@ fn read_text(tree: &dyn FileTree, path: &str) -> Result<YamlValue, Problem> {
         return Err(refuse("is too long").expected("expected up to 1 MiB").help("put it into `files/` of a module"));
     };
     let shown = tree.display_path(path);
-    let text = normalize_source_text(decode_source_text(&shown, &bytes)?);
+    let decoded = decode_source_text(&shown, &bytes)?;
+    let text = normalize_source_text(&decoded);
     if text.contains("AGE-SECRET-KEY-") || text.contains(" PRIVATE KEY-----") {
         return Err(refuse("contains a private key").help("encrypt it with `suil encrypt`"));
     }

@@ -130,7 +130,8 @@ impl StarlarkLoader<'_> {
                 .expected("expected a file of this module, `@stock//lib/<file>.star` or `@modules//…`")
                 .into());
         };
-        let text = &*normalize_source_text(decode_source_text(Path::new(&shown), &bytes)?);
+        let decoded = decode_source_text(Path::new(&shown), &bytes)?;
+        let text = &*normalize_source_text(&decoded);
         let file = self.sources.add(&shown, text);
         super::depth::check_nesting(self.name, &shown, text, self.sources)?;
         let failed = |error: starlark::Error| self.explain_error(&error);

@@ -66,5 +66,5 @@ fn read_script(module: &ModuleInner, name: &str) -> Result<String, Problem> {
         let help = near.map(|near| format!("did you mean `{near}`?"));
         return Err(Problem { help, ..Problem::new(format!("script `{}` does not exist", shown.display())) });
     };
-    Ok(format!("{}\n", normalize_source_text(decode_source_text(&shown, &bytes)?).trim_end_matches('\n')))
+    Ok(format!("{}\n", normalize_source_text(&decode_source_text(&shown, &bytes)?).trim_end_matches('\n')))
 }
