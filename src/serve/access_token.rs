@@ -8,7 +8,7 @@ use std::collections::HashMap;
 use std::io::ErrorKind;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
-use suil_base::core::{Problem, clock, digest::to_hex, file};
+use suil_base::core::{Problem, clock, file};
 
 /// The shortest valid token, in characters.
 pub const LEAST: usize = 16;
@@ -37,7 +37,7 @@ fn hash_text(text: &str) -> [u8; 32] {
 fn create_random_text() -> Option<String> {
     let mut bytes = [0; 16];
     aws_lc_rs::rand::fill(&mut bytes).ok()?;
-    Some(to_hex(&bytes))
+    Some(hex::encode(bytes))
 }
 
 /// Returns the file with the user's own token, and creates it on the first start. It stays, so that programs keep their access.

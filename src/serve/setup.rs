@@ -11,7 +11,7 @@ use base64::Engine;
 use serde_json::{Value, json};
 use std::path::PathBuf;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, digest::to_hex, file};
+use suil_base::core::{PlainValue, Problem, file};
 use suil_base::http::create_agent;
 use suil_github::api::repository_api::escape_name;
 use suil_github::api::server_settings::ServerSettings;
@@ -61,7 +61,7 @@ impl SetupServer {
     pub fn new(settings: ServerSettings, write_app: Option<PathBuf>) -> Result<SetupServer, Problem> {
         let mut bytes = [0; 20];
         aws_lc_rs::rand::fill(&mut bytes).map_err(|_| Problem::new("the system's random numbers failed"))?;
-        Ok(SetupServer { settings, token: to_hex(&bytes), write_app })
+        Ok(SetupServer { settings, token: hex::encode(bytes), write_app })
     }
 
     /// The address of the page, for the log.

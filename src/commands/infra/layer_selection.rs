@@ -2,6 +2,7 @@
 
 use crate::project::stacks::orphaned_output;
 use std::path::{Component, Path, PathBuf};
+use suil_base::core::file::normalize_path;
 use suil_base::core::{Problem, ProblemSubject, Problems, nearest::find_nearest};
 use suil_hosts::catalogue::NameGlob;
 use suil_terraform::graph::is_code;
@@ -225,21 +226,6 @@ fn is_match(pattern: &Path, path: &Path) -> bool {
             _ => return false,
         }
     }
-}
-
-/// A path without `.` and `..`. Symlinks are not resolved.
-fn normalize_path(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => {
-                plain.pop();
-            }
-            part => plain.push(part),
-        }
-    }
-    plain
 }
 
 /// True for a folder with Terraform code that is not part of a stack with layers.

@@ -76,33 +76,9 @@ fn to_changes(status: &str, paths: &[String]) -> Vec<GitChange> {
 
 /// The path in quotes, if git quoted it because of `core.quotePath`; `None` for any other line.
 fn unquote_git_path(line: &str) -> Option<String> {
-    let inner = line.strip_prefix('"')?.strip_suffix('"').filter(|inner| !inner.is_empty())?;
-    let (mut bytes, mut rest) = (Vec::new(), inner.bytes());
-    while let Some(byte) = rest.next() {
-        if byte == b'"' {
-            return None;
-        }
-        if byte != b'\\' {
-            bytes.push(byte);
-            continue;
-        }
-        bytes.push(match rest.next()? {
-            b'a' => 7,
-            b'b' => 8,
-            b't' => b'\t',
-            b'n' => b'\n',
-            b'v' => 11,
-            b'f' => 12,
-            b'r' => b'\r',
-            plain @ (b'"' | b'\\') => plain,
-            first @ b'0'..=b'3' => {
-                let mut digit = || rest.next().filter(|byte| (b'0'..=b'7').contains(byte)).map(|byte| byte - b'0');
-                (first - b'0') * 64 + digit()? * 8 + digit()?
-            }
-            _ => return None,
-        });
-    }
-    Some(String::from_utf8_lossy(&bytes).into_owned())
+    let (path, quoted_length) = gix_quote::ansi_c::undo(line.into()).ok()?;
+    let is_quoted = line.starts_with('"') && quoted_length == line.len() && !path.is_empty();
+    is_quoted.then(|| path.to_string())
 }
 
 #[cfg(test)]

@@ -2,7 +2,6 @@
 
 use super::{DEBIAN_12, INSTALL};
 use crate::common::fleet::{FleetWorkspace, run_on_node};
-use suil_base::core::digest::to_hex;
 
 const SEED: u64 = 31;
 const COUNT: usize = 120;
@@ -47,7 +46,7 @@ pub fn check_quoted_values(node: &str) {
     for format in "shell unit unit_command environment cron nginx php mariadb postgresql redis".split(' ') {
         for (index, text) in texts.iter().enumerate().filter(|(_, text)| !is_refused(format, text)) {
             let read = found.lines().find_map(|line| line.strip_prefix(&format!("{format}-{index}=")));
-            if read != Some(&to_hex(text.as_bytes())) {
+            if read != Some(&hex::encode(text.as_bytes())) {
                 wrong.push(format!("{format}: {text:?} was read as {read:?}"));
             }
         }

@@ -6,7 +6,7 @@ use std::io::Read;
 
 /// Returns the 64 hexadecimal digits of the SHA-256 of `bytes`.
 pub fn sha256(bytes: &[u8]) -> String {
-    to_hex(&Sha256::digest(bytes))
+    hex::encode(Sha256::digest(bytes))
 }
 
 /// Returns the size in bytes and the SHA-256 of what `reader` yields, without holding it in memory.
@@ -17,7 +17,7 @@ pub fn sha256_reader(mut reader: impl Read) -> std::io::Result<(u64, String)> {
     loop {
         let n = reader.read(&mut buffer)?;
         if n == 0 {
-            return Ok((size, to_hex(&hash.finalize())));
+            return Ok((size, hex::encode(hash.finalize())));
         }
         hash.update(&buffer[..n]);
         size += n as u64;
@@ -27,32 +27,11 @@ pub fn sha256_reader(mut reader: impl Read) -> std::io::Result<(u64, String)> {
 /// Returns the HMAC of `bytes` with SHA-256, as hexadecimal digits.
 pub fn hmac_sha256(key: &[u8], bytes: &[u8]) -> String {
     let Ok(hmac) = Hmac::<Sha256>::new_from_slice(key) else { return String::new() };
-    to_hex(&hmac.chain_update(bytes).finalize().into_bytes())
+    hex::encode(hmac.chain_update(bytes).finalize().into_bytes())
 }
 
 /// Returns the HMAC of `bytes` with SHA-1: the digest of a host's name in a known-hosts file.
 pub fn hmac_sha1(key: &[u8], bytes: &[u8]) -> Vec<u8> {
     let Ok(hmac) = Hmac::<sha1::Sha1>::new_from_slice(key) else { return Vec::new() };
     hmac.chain_update(bytes).finalize().into_bytes().to_vec()
-}
-
-/// Decodes hexadecimal digits; `None` for other text.
-pub fn from_hex(digits: &[u8]) -> Option<Vec<u8>> {
-    let digit = |byte: u8| (byte as char).to_digit(16).map(|n| n as u8);
-    let (pairs, rest) = digits.as_chunks::<2>();
-    if !rest.is_empty() {
-        return None;
-    }
-    pairs.iter().map(|[high, low]| Some(digit(*high)? << 4 | digit(*low)?)).collect()
-}
-
-/// Returns `bytes` as lower-case hexadecimal.
-pub fn to_hex(bytes: &[u8]) -> String {
-    const DIGITS: &[u8; 16] = b"0123456789abcdef";
-    let mut out = String::with_capacity(bytes.len() * 2);
-    for byte in bytes {
-        out.push(DIGITS[(byte >> 4) as usize] as char);
-        out.push(DIGITS[(byte & 15) as usize] as char);
-    }
-    out
 }

@@ -1,6 +1,8 @@
 //! Directed graphs of numbers: components, cycles, levels. If the nodes are numbered in the order of their keys, all
-//! results are in that order, too.
+//! lists of nodes are in that order, too.
 
+use petgraph::algo::kosaraju_scc;
+use petgraph::graph::{DiGraph, NodeIndex};
 use std::collections::{BTreeMap, HashSet, VecDeque};
 
 /// For each node, those that it needs.
@@ -37,10 +39,13 @@ impl Digraph {
         self.needs.get(node).map_or(&[], Vec::as_slice)
     }
 
+    fn edges(&self) -> impl Iterator<Item = (usize, usize)> {
+        self.needs.iter().enumerate().flat_map(|(from, needs)| needs.iter().map(move |to| (from, *to)))
+    }
+
     /// The same graph with all edges reversed.
     pub fn reversed(&self) -> Digraph {
-        let edges = self.needs.iter().enumerate().flat_map(|(from, own)| own.iter().map(move |to| (*to, from)));
-        Digraph::new(self.size(), edges)
+        Digraph::new(self.size(), self.edges().map(|(from, to)| (to, from)))
     }
 
     /// The edges between nodes for which `within` is true.
@@ -62,53 +67,21 @@ impl Digraph {
         seen
     }
 
-    /// The strongly connected components, each after all that it needs (Tarjan's algorithm, without recursion, since
-    /// chains may be long).
+    /// The strongly connected components, each sorted, and after all that it needs.
     pub fn strong_components(&self) -> Vec<Vec<usize>> {
-        const NEW: usize = usize::MAX;
-        let size = self.size();
-        let (mut number, mut low, mut open) = (vec![NEW; size], vec![0; size], vec![false; size]);
-        let (mut stack, mut groups, mut count) = (Vec::new(), Vec::new(), 0);
-        for start in 0..size {
-            if number.get(start) != Some(&NEW) {
-                continue;
-            }
-            let mut work = vec![(start, 0)];
-            while let Some((node, at)) = work.pop() {
-                if at == 0 {
-                    set(&mut number, node, count);
-                    set(&mut low, node, count);
-                    set(&mut open, node, true);
-                    count += 1;
-                    stack.push(node);
-                }
-                if let Some(&next) = self.needs(node).get(at) {
-                    work.push((node, at + 1));
-                    match get(&number, next, NEW) {
-                        NEW => work.push((next, 0)),
-                        seen if get(&open, next, false) => {
-                            let least = get(&low, node, 0).min(seen);
-                            set(&mut low, node, least);
-                        }
-                        _ => {}
-                    }
-                    continue;
-                }
-                let own = get(&low, node, 0);
-                if let Some((above, _)) = work.last() {
-                    let least = get(&low, *above, 0).min(own);
-                    set(&mut low, *above, least);
-                }
-                if own == get(&number, node, NEW) {
-                    let from = stack.iter().rposition(|n| *n == node).unwrap_or(0);
-                    let mut group = stack.split_off(from);
-                    group.iter().for_each(|n| set(&mut open, *n, false));
-                    group.sort_unstable();
-                    groups.push(group);
-                }
-            }
+        let mut graph = DiGraph::<(), (), usize>::default();
+        for _ in &self.needs {
+            graph.add_node(());
         }
-        groups
+        graph.extend_with_edges(self.edges());
+
+        let to_sorted_nodes = |component: Vec<NodeIndex<usize>>| {
+            let mut nodes: Vec<usize> = component.into_iter().map(NodeIndex::index).collect();
+            nodes.sort_unstable();
+            nodes
+        };
+        // Unlike `tarjan_scc`, it does not recurse, and chains may be long.
+        kosaraju_scc(&graph).into_iter().map(to_sorted_nodes).collect()
     }
 
     /// For each component with a cycle, the shortest one through its first node, back to that node; sorted.
@@ -253,7 +226,11 @@ mod tests {
     #[test]
     fn groups_come_after_what_they_need_and_cycles_begin_at_their_first_node() {
         let digraph = Digraph::new(6, [(0, 1), (1, 2), (2, 0), (3, 0), (4, 5), (5, 4), (4, 4)]);
-        assert_eq!(digraph.strong_components(), [vec![0, 1, 2], vec![3], vec![4, 5]]);
+        let mut components = digraph.strong_components();
+        let position = |node| components.iter().position(|nodes| nodes.contains(&node));
+        assert!(position(0) < position(3), "{components:?}");
+        components.sort();
+        assert_eq!(components, [vec![0, 1, 2], vec![3], vec![4, 5]]);
         assert_eq!(digraph.cycles(), [vec![0, 1, 2, 0], vec![4, 5, 4]]);
         let chords = Digraph::new(4, [(0, 1), (1, 2), (2, 3), (3, 0), (2, 0)]);
         assert_eq!(chords.cycles(), [vec![0, 1, 2, 0]]);

@@ -2,15 +2,24 @@
 
 use super::Problem;
 use rustix::fs::{Mode, OFlags};
+use std::ffi::OsString;
 use std::fs;
 use std::io::Write;
 use std::ops::Range;
+use std::os::unix::ffi::{OsStrExt, OsStringExt};
 use std::os::unix::fs::{DirBuilderExt, FileExt, MetadataExt, PermissionsExt};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use tempfile::{NamedTempFile, TempDir};
+use typed_path::UnixPath;
 
 /// A signal can end a write only between two pages of memory, which have at least this size.
 const PAGE: usize = 4096;
+
+/// Returns a path without `.` and `..`. Symlinks are not resolved.
+pub fn normalize_path(path: &Path) -> PathBuf {
+    let normalized = UnixPath::new(path.as_os_str().as_bytes()).normalize();
+    OsString::from_vec(normalized.into_vec()).into()
+}
 
 /// Reads a regular file. A pipe or a device might never end.
 ///

@@ -1,5 +1,7 @@
 //! Finds the known word that is nearest to a misspelt one, for "did you mean".
 
+use strsim::osa_distance;
+
 /// Returns the candidate nearest to `word`, if one is near enough. Otherwise the only one that is longer or shorter by
 /// whole parts: `ssh_host` for `host`.
 ///
@@ -7,7 +9,7 @@
 pub fn find_nearest<'a>(word: &str, candidates: impl IntoIterator<Item = &'a str>) -> Option<&'a str> {
     let limit = (word.chars().count() / 3).clamp(1, 3);
     let candidates: Vec<&str> = candidates.into_iter().collect();
-    let near = candidates.iter().map(|candidate| (edit_distance(word, candidate), *candidate));
+    let near = candidates.iter().map(|candidate| (osa_distance(word, candidate), *candidate));
     let nearest = near.filter(|(distance, _)| *distance <= limit).min();
     nearest.map(|(_, candidate)| candidate).or_else(|| {
         let mut related = candidates.iter().filter(|candidate| has_part(candidate, word) || has_part(word, candidate));
@@ -20,36 +22,12 @@ fn has_part(name: &str, part: &str) -> bool {
     part.len() > 2 && name.split(['_', '-']).any(|word| word == part)
 }
 
-/// The number of insertions, deletions, replacements and swaps of neighbours between two words
-/// (optimal string alignment).
-pub fn edit_distance(a: &str, b: &str) -> usize {
-    let (a, b): (Vec<char>, Vec<char>) = (a.chars().collect(), b.chars().collect());
-    let mut rows = vec![vec![0; b.len() + 1]; a.len() + 1];
-    for (i, row) in rows.iter_mut().enumerate() {
-        row[0] = i;
-    }
-    for (j, cell) in rows[0].iter_mut().enumerate() {
-        *cell = j;
-    }
-    for i in 1..=a.len() {
-        for j in 1..=b.len() {
-            let replaced = rows[i - 1][j - 1] + usize::from(a[i - 1] != b[j - 1]);
-            let mut best = replaced.min(rows[i - 1][j] + 1).min(rows[i][j - 1] + 1);
-            if i > 1 && j > 1 && a[i - 1] == b[j - 2] && a[i - 2] == b[j - 1] {
-                best = best.min(rows[i - 2][j - 2] + 1);
-            }
-            rows[i][j] = best;
-        }
-    }
-    rows[a.len()][b.len()]
-}
-
 /// True if one typing error, or two in a long name, turn one name into the other.
 pub fn is_similar(name: &str, other: &str) -> bool {
     let most_edits = if name.len() < 12 { 1 } else { 2 };
     name != other
         && name.len().abs_diff(other.len()) <= most_edits
-        && edit_distance(&name.to_lowercase(), &other.to_lowercase()) <= most_edits
+        && osa_distance(&name.to_lowercase(), &other.to_lowercase()) <= most_edits
 }
 
 /// Short names, and names that differ only in a number or a letter by itself, are often meant to differ: `dns1` and `dns2`, `zone-a`

@@ -41,7 +41,7 @@ impl DigestKey {
             // The standard library has random numbers for its hash tables.
             bytes.chunks_mut(8).for_each(|part| part.copy_from_slice(&RandomState::new().hash_one(0).to_ne_bytes()));
         }
-        DigestKey::new(Zeroizing::new(digest::to_hex(&*bytes)), None)
+        DigestKey::new(Zeroizing::new(hex::encode(bytes.as_slice())), None)
     }
 
     /// The key as text: 64 hexadecimal digits, or what the user wrote in their place.

@@ -28,7 +28,7 @@ pub fn list_secret_forms(secret: &str) -> BTreeSet<String> {
                 forms.extend(write_escaped(&changed));
             }
         }
-        let hex: String = text.bytes().map(|byte| format!("{byte:02x}")).collect();
+        let hex = hex::encode(text);
         forms.extend([hex.to_uppercase(), hex].into_iter().filter(|hex| hex.len() >= SHORTEST_DERIVED));
     }
     if text.contains('\n') {

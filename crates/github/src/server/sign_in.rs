@@ -8,7 +8,7 @@ use crate::store::sealed_text::{open, random_bytes, seal};
 use chrono::TimeDelta;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
-use suil_base::core::{Problem, clock, digest::to_hex};
+use suil_base::core::{Problem, clock};
 use suil_base::http::create_agent;
 use ureq::http::header;
 
@@ -51,7 +51,7 @@ fn is_own_path(path: &str) -> bool {
 pub fn begin(server: &GithubServer, next: &str) -> Result<(String, String), ApiError> {
     let oauth = server.settings.oauth.as_ref();
     let oauth = oauth.ok_or_else(|| ApiError::not_found("this server has no sign-in with GitHub"))?;
-    let browser = to_hex(&random_bytes::<16>()?);
+    let browser = hex::encode(random_bytes::<16>()?);
     // Only a path of this server.
     let next = if is_own_path(next) { next } else { "/" };
     let state = seal(server, &format!("{browser} {next}"))?;
@@ -85,7 +85,7 @@ pub fn finish(server: &GithubServer, code: &str, state: &str, browser: &str) -> 
     if content.repos.is_empty() {
         return Err(ApiError::forbidden("GitHub shows you no repository in which this App is installed"));
     }
-    let id = to_hex(&random_bytes::<32>()?);
+    let id = hex::encode(random_bytes::<32>()?);
     let text = serde_json::to_string(&content).unwrap_or_default();
     login_rows::add_session(
         &server.database,

@@ -8,7 +8,7 @@ use crate::work::event_work::{EventInterest, choose_interest, choose_subject};
 use hmac::{Hmac, KeyInit, Mac};
 use sha2::Sha256;
 use std::sync::atomic::Ordering;
-use suil_base::core::{Problem, clock, digest::from_hex};
+use suil_base::core::{Problem, clock};
 use zeroize::Zeroizing;
 
 /// The largest webhook that GitHub sends.
@@ -31,7 +31,7 @@ pub enum WebhookAnswer {
 
 /// True if one of the secrets made this signature of the body. The comparison takes the same time for all signatures.
 fn is_signed(secrets: &[Zeroizing<String>], signature: &str, body: &[u8]) -> bool {
-    let Some(digest) = signature.strip_prefix("sha256=").and_then(|digits| from_hex(digits.as_bytes())) else {
+    let Some(digest) = signature.strip_prefix("sha256=").and_then(|digits| hex::decode(digits).ok()) else {
         return false;
     };
     secrets.iter().any(|secret| {

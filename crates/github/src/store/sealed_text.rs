@@ -4,7 +4,7 @@ use super::github_server::GithubServer;
 use aws_lc_rs::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use base64::Engine;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use suil_base::core::{Problem, digest::from_hex, digest::to_hex};
+use suil_base::core::Problem;
 
 /// # Errors
 /// The system has none.
@@ -18,9 +18,9 @@ pub fn random_bytes<const N: usize>() -> Result<[u8; N], Problem> {
 fn session_key(server: &GithubServer) -> Result<LessSafeKey, Problem> {
     let text = match &server.settings.session_key {
         Some(key) => key.to_string(),
-        None => server.database.keep_first_value("session_key", || Ok(to_hex(&random_bytes::<32>()?)))?,
+        None => server.database.keep_first_value("session_key", || Ok(hex::encode(random_bytes::<32>()?)))?,
     };
-    let bytes = from_hex(text.as_bytes()).unwrap_or_default();
+    let bytes = hex::decode(text).unwrap_or_default();
     let key = UnboundKey::new(&AES_256_GCM, &bytes).map_err(|_| Problem::new("the session key is not valid"))?;
     Ok(LessSafeKey::new(key))
 }

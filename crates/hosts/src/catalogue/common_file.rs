@@ -15,7 +15,7 @@ use std::sync::Arc;
 use suil_base::core::{
     FileId, Place, Problem, Result,
     file_tree::{FileTree, LINKED_FOLDERS},
-    nearest::{edit_distance, find_nearest},
+    nearest::find_nearest,
 };
 use suil_base::data::yaml_value::ResolvedScalar;
 use suil_base::data::{TaggedValue, YamlValue, load_data_file};
@@ -183,7 +183,7 @@ impl CommonFile {
 
             match find_nearest(&key.to_lowercase(), KNOWN) {
                 _ if is_data => slips.push(DataSlip::certain(problem.help(move_it), SlipScope::AllNodes)),
-                Some(near) if edit_distance(&key.to_lowercase(), near) <= 2 => {
+                Some(near) if strsim::osa_distance(&key.to_lowercase(), near) <= 2 => {
                     slips.push(DataSlip::certain(problem.help(format!("did you mean `{near}`?")), SlipScope::AllNodes));
                 }
                 _ if has_anchor(member.key) => {}

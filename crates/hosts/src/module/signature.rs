@@ -43,7 +43,7 @@ pub fn compute_signature(contents: &ModuleFileDigests) -> String {
     for (path, (size, sha256)) in contents {
         hash.update(format!("{path}\0{size}\0{sha256}\n").as_bytes());
     }
-    format!("sha256:{}", digest::to_hex(&hash.finalize()))
+    format!("sha256:{}", hex::encode(hash.finalize()))
 }
 
 /// The digests of those `paths` that exist.

@@ -14,7 +14,6 @@ use super::fact::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use suil_base::core::digest::from_hex;
 use suil_base::core::shell;
 
 /// The largest number of requests in one call: their paths must fit into the kernel's limit for arguments.
@@ -202,7 +201,7 @@ fn parse_field(fields: &mut FactFields, token: &[u8]) -> Result<(), String> {
     let value = match form {
         b'=' => value.to_vec(),
         b':' => base64::engine::general_purpose::STANDARD.decode(squeezed()).map_err(|_| garbled())?,
-        _ => from_hex(&squeezed()).ok_or_else(garbled)?,
+        _ => hex::decode(squeezed()).map_err(|_| garbled())?,
     };
     fields.set(name, value);
     Ok(())

@@ -12,7 +12,7 @@ use std::collections::HashMap;
 use std::num::NonZeroU32;
 use std::path::{Path, PathBuf};
 use suil_base::core::source_text::normalize_source_text;
-use suil_base::core::{PlainValue, Problem, Problems, digest::from_hex, digest::sha256};
+use suil_base::core::{PlainValue, Problem, Problems, digest::sha256};
 use suil_base::data::secret::{self, Recipients};
 use zeroize::Zeroizing;
 
@@ -131,8 +131,8 @@ fn split_envelope(text: &str) -> Option<[Vec<u8>; 3]> {
     else {
         return None;
     };
-    let lines = from_hex(body.split_whitespace().collect::<String>().as_bytes())?;
-    lines.split(|byte| *byte == b'\n').map(from_hex).collect::<Option<Vec<_>>>()?.try_into().ok()
+    let lines = hex::decode(body.split_whitespace().collect::<String>()).ok()?;
+    lines.split(|byte| *byte == b'\n').map(|line| hex::decode(line).ok()).collect::<Option<Vec<_>>>()?.try_into().ok()
 }
 
 fn decrypt_blocks(key: &[u8], counter: &[u8], sealed: Vec<u8>) -> Option<SecretBytes> {

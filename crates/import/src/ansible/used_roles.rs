@@ -143,7 +143,8 @@ pub fn list_role_names(value: &AnsibleValue, key: &str) -> Vec<String> {
     roles.into_iter().map(to_name).collect()
 }
 
-/// The valid YAML files in and below a folder.
+/// The valid YAML files in and below a folder, level by level. `walkdir` goes into the depth first, and does not leave out
+/// the names that Ansible ignores.
 pub fn read_yaml_files(folder: &Path) -> Vec<(PathBuf, AnsibleValue)> {
     let (mut files, mut level) = (Vec::new(), vec![folder.to_owned()]);
     for _ in 0..=MAX_DEPTH {

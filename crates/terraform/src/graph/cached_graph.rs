@@ -80,7 +80,7 @@ pub fn digest_listing(listing: &TreeListing) -> String {
             word(&bytes);
         }
     }
-    suil_base::core::digest::to_hex(&hash.finalize())
+    hex::encode(hash.finalize())
 }
 
 /// The stamp of a file, if the file affects the graph.

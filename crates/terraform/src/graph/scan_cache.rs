@@ -149,6 +149,6 @@ impl ScanCache {
             hash.update(digest.as_bytes());
             hash.update(b"\n");
         }
-        suil_base::core::digest::to_hex(&hash.finalize())
+        hex::encode(hash.finalize())
     }
 }

@@ -2,7 +2,6 @@
 
 use super::renamed_stacks::{has_stack, may_continue, pair_renamed_stacks};
 use super::state_location::locate_state;
-use super::terraform_settings::normalize_path;
 use super::visible_settings::select_visible_settings;
 use super::{Graph, Stack, stack_key};
 use crate::hcl::{self, BackendSettings, HclLiteral};
@@ -12,6 +11,7 @@ use std::cell::OnceCell;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use suil_base::core::CollectMap;
+use suil_base::core::file::normalize_path;
 
 const LOCAL: &str = "local://";
 

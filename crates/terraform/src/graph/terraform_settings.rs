@@ -5,7 +5,8 @@ use super::go_template::is_template;
 use super::{EnvVarValues, Stack, TerraformInputs, TreePlace};
 use crate::driver::{CommandInputs, check_cli_arguments};
 use std::collections::{BTreeMap, BTreeSet};
-use std::path::{Component, Path, PathBuf};
+use std::path::Path;
+use suil_base::core::file::normalize_path;
 use suil_base::core::{CollectMap, Problem};
 
 /// The levels of a stack's configuration, from general to specific.
@@ -115,17 +116,4 @@ impl Stack {
         let of_env = of_env.and_then(|(_, [reading, _])| reading.clone());
         if self.workspace.is_empty() { of_env.unwrap_or_default() } else { self.workspace.clone() }
     }
-}
-
-/// A path without `.` and `..`. Symlinks are not resolved.
-pub fn normalize_path(path: &Path) -> PathBuf {
-    let mut plain = PathBuf::new();
-    for part in path.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => drop(plain.pop()),
-            part => plain.push(part),
-        }
-    }
-    plain
 }

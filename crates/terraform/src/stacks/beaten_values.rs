@@ -7,11 +7,11 @@ use super::TerraformSession;
 use super::secret_variables::{list_variable_files, read_final_values};
 use super::unread_variables::is_declared_in;
 use crate::driver::{VariableArgument, list_variable_arguments};
-use crate::graph::terraform_settings::normalize_path;
 use crate::hcl::{self, HclVariable};
 use crate::layer::envelope::has_ciphertext;
 use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
+use suil_base::core::file::normalize_path;
 use suil_base::core::{FileId, JsonValue, Place, Problem, Problems, problem::ProblemKind};
 
 /// For whom a value is meant.

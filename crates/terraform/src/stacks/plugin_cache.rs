@@ -102,7 +102,7 @@ impl PluginCache {
         for name in &files {
             lines += &format!("{}  {name}\n", digest::sha256_reader(fs::File::open(folder.join(name))?)?.1);
         }
-        let bytes = digest::from_hex(digest::sha256(lines.as_bytes()).as_bytes()).unwrap_or_default();
+        let bytes = hex::decode(digest::sha256(lines.as_bytes())).unwrap_or_default();
         let hash = format!("h1:{}", base64::engine::general_purpose::STANDARD.encode(bytes));
         // Without this file, the hash is computed again.
         let _ = file::create_private_folder(&self.hashes)

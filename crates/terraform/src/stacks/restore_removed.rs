@@ -7,7 +7,6 @@ use super::terraform_stack::RemovedSource;
 use super::tree_overlay::{self, TreeOverlay};
 use super::{StackEnvironment, TerraformStack};
 use crate::driver::terraform_command::is_any_running;
-use crate::graph::terraform_settings::normalize_path;
 use crate::graph::{
     self, Edge, EdgeKind, Graph, Stack, StateUserQuery, StateUsers, Vertex, VertexKind, WarningCode, stack_key,
 };
@@ -17,6 +16,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::os::unix::fs::symlink;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use suil_base::core::file::normalize_path;
 use suil_base::core::{
     OrderBy, Problem, Problems, Result,
     file_lock::FileLock,

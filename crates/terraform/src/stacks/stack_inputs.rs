@@ -7,13 +7,13 @@ use super::file_watch::KnownWrites;
 use super::input_files::{ABSENT, FileDigests, InputPlaces};
 use super::tree_checkout::TreeCheckout;
 use super::{StackEnvironment, TerraformStack};
-use crate::graph::terraform_settings::normalize_path;
 use crate::graph::{ChangedPathIndex, Graph};
 use crate::layer::is_terraform_input;
 use crate::store::AppliedInputs;
 use chrono::{DateTime, Utc};
 use std::collections::{BTreeSet, HashMap};
 use std::path::{Path, PathBuf};
+use suil_base::core::file::normalize_path;
 use suil_base::core::{Problem, digest};
 
 /// Tells which files in the folders of a stack are its inputs.

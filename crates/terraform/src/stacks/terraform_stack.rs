@@ -6,13 +6,13 @@ use crate::driver::{CommandInputs, TerraformTool, WorkingFolder, WorkspaceChoice
 use crate::graph::{
     EdgeKind, Graph, STACK_FILE, Stack, VertexKind,
     stack_key::{ROOT, to_slug},
-    terraform_settings::normalize_path,
 };
 use crate::layer::{RenderContext, StackLayer};
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
+use suil_base::core::file::normalize_path;
 use suil_base::core::{CollectMap, Problem, Result, problem::ProblemKind, shell};
 use suil_base::git::GitRevision;
 

@@ -2,12 +2,12 @@
 
 use super::TerraformSession;
 use super::secret_variables::{list_variable_files, read_final_values};
-use crate::graph::terraform_settings::normalize_path;
 use crate::hcl::{self, HclVariable};
 use crate::layer::unread_files::check_own_variable_files;
 use serde_json::Value;
 use std::path::Path;
 use suil_base::core::file;
+use suil_base::core::file::normalize_path;
 use suil_base::core::{Problem, Result, nearest::is_misspelling, problem::ProblemKind};
 
 impl TerraformSession<'_> {

@@ -8,13 +8,13 @@ use super::plan_files::{PlanFiles, PlanMetadata};
 use super::plan_json::{get_list, get_text, list_prior_resources};
 use super::terraform_session::TerraformSession;
 use crate::driver::ResourceAction;
-use crate::graph::terraform_settings::normalize_path;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 use std::io::Read;
 use std::os::unix::fs::PermissionsExt;
 use std::path::{Component, Path, PathBuf};
+use suil_base::core::file::normalize_path;
 use suil_base::core::file_lock::{FileLock, LockMode};
 use suil_base::core::{Problem, digest, file};
 

@@ -1,7 +1,6 @@
 //! Ansible's filters for digests and encodings.
 
 use super::filter_call::{FilterCall, FilterDefinition, FilterResult};
-use crate::core::digest::to_hex;
 use crate::core::password_hash::{CRYPT_DIGITS, ShaCrypt};
 use base64::Engine;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE};
@@ -41,12 +40,12 @@ fn choose_alphabet(call: &FilterCall) -> Result<base64::engine::GeneralPurpose, 
 fn digest_text(call: &FilterCall, algorithm: &str) -> FilterResult {
     let text = call.input_text()?;
     let hex = match algorithm.to_lowercase().as_str() {
-        "md5" => to_hex(&md5::compute(text).0),
-        "sha1" => to_hex(&sha1::Sha1::digest(text)),
-        "sha224" => to_hex(&sha2::Sha224::digest(text)),
-        "sha256" => to_hex(&sha2::Sha256::digest(text)),
-        "sha384" => to_hex(&sha2::Sha384::digest(text)),
-        "sha512" => to_hex(&sha2::Sha512::digest(text)),
+        "md5" => hex::encode(md5::compute(text).0),
+        "sha1" => hex::encode(sha1::Sha1::digest(text)),
+        "sha224" => hex::encode(sha2::Sha224::digest(text)),
+        "sha256" => hex::encode(sha2::Sha256::digest(text)),
+        "sha384" => hex::encode(sha2::Sha384::digest(text)),
+        "sha512" => hex::encode(sha2::Sha512::digest(text)),
         _ => return Err(call.refuse("has only `md5`, `sha1`, `sha224`, `sha256`, `sha384` and `sha512`")),
     };
     Ok(hex.into())

@@ -41,9 +41,9 @@ pub fn add_functions(
     undefined: &UndefinedNames,
 ) {
     add_digest(environment, "md5", |text| format!("{:x}", md5::compute(text)));
-    add_digest(environment, "sha1", |text| crate::core::digest::to_hex(&sha1::Sha1::digest(text)));
+    add_digest(environment, "sha1", |text| hex::encode(sha1::Sha1::digest(text)));
     add_digest(environment, "sha256", |text| crate::core::digest::sha256(text.as_bytes()));
-    add_digest(environment, "sha512", |text| crate::core::digest::to_hex(&sha2::Sha512::digest(text)));
+    add_digest(environment, "sha512", |text| hex::encode(sha2::Sha512::digest(text)));
     environment.add_function("jsonencode", |args: Rest<Value>, named: Kwargs| {
         let [data] = take_arguments("jsonencode", ["data"], args.0, &named)?;
         json_functions::encode_json(&data).map_err(|e| prefix_error("jsonencode", e))

@@ -1,5 +1,6 @@
 //! Types whose values are texts in a certain format.
 
+use ipnet::IpNet;
 use std::net::IpAddr;
 
 use super::IpVersion;
@@ -43,11 +44,7 @@ pub fn is_ip(text: &str, version: IpVersion) -> bool {
 
 /// True for `address/prefix`; the host bits may be set.
 pub fn is_cidr(text: &str, version: IpVersion) -> bool {
-    let Some((address, prefix)) = text.split_once('/') else { return false };
-    let Ok(ip) = address.parse::<IpAddr>() else { return false };
-    let plain = !prefix.is_empty() && prefix.len() <= 3 && prefix.bytes().all(|b| b.is_ascii_digit());
-    let limit = if ip.is_ipv4() { 32 } else { 128 };
-    has_ip_version(ip, version) && plain && prefix.parse::<u8>().is_ok_and(|bits| bits <= limit)
+    text.parse::<IpNet>().is_ok_and(|network| has_ip_version(network.addr(), version))
 }
 
 fn has_ip_version(ip: IpAddr, version: IpVersion) -> bool {

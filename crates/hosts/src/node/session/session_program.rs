@@ -7,7 +7,7 @@ use crate::built_in_files::read_collector_file;
 use crate::node::PrivilegeEscalation;
 use std::io::Read;
 use std::sync::LazyLock;
-use suil_base::core::{digest, shell};
+use suil_base::core::shell;
 
 static LOGIN: LazyLock<&str> = LazyLock::new(|| read_collector_file("login.sh"));
 static SESSION: LazyLock<&str> = LazyLock::new(|| read_collector_file("session.sh"));
@@ -38,7 +38,7 @@ pub(crate) struct SessionNonces {
 
 impl SessionNonces {
     pub fn new() -> std::io::Result<SessionNonces> {
-        let hex = digest::to_hex(&read_random_bytes::<40>()?);
+        let hex = hex::encode(read_random_bytes::<40>()?);
         let part = |from: usize, to: usize| hex.get(from..to).unwrap_or_default().to_owned();
         Ok(SessionNonces { answer: part(0, 32), prompt: part(32, 64), name: part(64, 80) })
     }

@@ -57,7 +57,7 @@ pub fn is_scram_password(password: &str, found: &FactFields) -> bool {
 /// Returns the verifier of MariaDB's plugin `mysql_native_password`.
 pub fn build_native_verifier(password: &str) -> String {
     let twice = Sha1::digest(Sha1::digest(password.as_bytes()));
-    format!("*{}", digest::to_hex(&twice).to_uppercase())
+    format!("*{}", hex::encode(twice).to_uppercase())
 }
 
 /// Returns the verifier of MariaDB's plugin `ed25519`: the public key that belongs to the password.

@@ -2,9 +2,9 @@
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
+use crc::{CRC_24_OPENPGP, Crc};
 use sha1::Sha1;
 use sha2::{Digest, Sha256};
-use suil_base::core::digest;
 
 const BEGIN: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 const END: &str = "-----END PGP PUBLIC KEY BLOCK-----";
@@ -59,7 +59,8 @@ impl PublicKeys {
             }
             text.push(letter);
         }
-        let sum = compute_crc24(&self.packets).to_be_bytes();
+        // Some versions of rpm require the checksum.
+        let sum = Crc::<u32>::new(&CRC_24_OPENPGP).checksum(&self.packets).to_be_bytes();
         text + &format!("\n={}\n{END}\n", STANDARD.encode(sum.get(1..).unwrap_or_default()))
     }
 }
@@ -122,17 +123,7 @@ fn compute_fingerprint(body: &[u8]) -> Option<String> {
         }
         _ => return None,
     };
-    Some(digest::to_hex(&hash).to_ascii_uppercase())
-}
-
-/// The checksum at the end of the text form, which some versions of rpm require.
-fn compute_crc24(bytes: &[u8]) -> u32 {
-    bytes.iter().fold(0x00b7_04ce, |sum, byte| {
-        (0..8).fold(sum ^ u32::from(*byte) << 16, |sum, _| {
-            let sum = sum << 1;
-            if sum & 0x0100_0000 == 0 { sum } else { sum ^ 0x0186_4cfb }
-        })
-    })
+    Some(hex::encode(hash).to_ascii_uppercase())
 }
 
 #[cfg(test)]

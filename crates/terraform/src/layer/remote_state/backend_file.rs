@@ -6,7 +6,8 @@ use super::StateReadError;
 use crate::hcl::{self, BackendCode};
 use crate::layer::{OutputEntries, OutputEntry, RenderContext, StackLayer};
 use indexmap::IndexMap;
-use std::path::{Component, Path, PathBuf};
+use std::path::{Path, PathBuf};
+use suil_base::core::file::normalize_path;
 use suil_base::core::{FileId, JsonValue};
 
 /// The names and texts of these files.
@@ -115,18 +116,7 @@ fn to_backend_file(layer: &StackLayer, block: &BackendCode) -> (&'static str, St
 /// Resolves a path relative to `folder`, which need not exist: the system cannot resolve `..` after a missing folder.
 fn resolve_path(folder: &Path, path: &Path) -> PathBuf {
     let whole = folder.join(path);
-    if folder.is_dir() {
-        return whole;
-    }
-    let mut plain = PathBuf::new();
-    for part in whole.components() {
-        match part {
-            Component::CurDir => {}
-            Component::ParentDir => drop(plain.pop()),
-            part => plain.push(part),
-        }
-    }
-    plain
+    if folder.is_dir() { whole } else { normalize_path(&whole) }
 }
 
 /// The local backend of a layer with absolute paths. In the code, they start at the layer's output folder.

@@ -1,11 +1,12 @@
 //! The `terraform_remote_state` blocks of a stack: which stacks each one reads, and which outputs.
 
-use crate::graph::{EdgeKind, Graph, Stack, VertexKind, terraform_settings::normalize_path};
+use crate::graph::{EdgeKind, Graph, Stack, VertexKind};
 use crate::hcl::RemoteStateCode;
 use crate::stacks::init::InitRequirements;
 use crate::stacks::{StackEnvironment, TerraformSession, TerraformStack};
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
+use suil_base::core::file::normalize_path;
 
 /// A block that reads a remote state: the folder of its code, and its name.
 type RemoteStateBlock = (PathBuf, String);

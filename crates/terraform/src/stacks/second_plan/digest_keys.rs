@@ -54,7 +54,7 @@ impl TerraformSession<'_> {
             let mut key = [0; 32];
             getrandom::fill(&mut key).ok()?;
             // Another stack of the run may be faster.
-            let _ = file::create_new(&path, digest::to_hex(&key).as_bytes(), 0o600);
+            let _ = file::create_new(&path, hex::encode(key).as_bytes(), 0o600);
         }
         file::read_text(&path).ok()
     }

@@ -10,7 +10,6 @@ use crate::node::transport::{control_socket, ssh_options};
 use rustix::process::{Signal, getppid, kill_process};
 use std::io::{Read, Write};
 use std::path::{Path, PathBuf};
-use suil_base::core::digest;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{UnixListener, UnixStream};
 use zeroize::Zeroizing;
@@ -59,7 +58,7 @@ pub(super) struct AskpassRequest {
 impl AskpassListener {
     /// `None` if there is no private folder.
     pub fn bind() -> Option<AskpassListener> {
-        let name = digest::to_hex(&session_program::read_random_bytes::<8>().ok()?);
+        let name = hex::encode(session_program::read_random_bytes::<8>().ok()?);
         let path = control_socket::find_socket_folder().ok()?.join(format!("ask-{name}"));
         Some(AskpassListener { listener: control_socket::create_socket(&path).ok()?, path })
     }
