@@ -17,9 +17,7 @@ pub fn render(findings: &[LintFinding], layers: usize, mask: &Mask, paint: Paint
         let at = found.place.map(|place| format!(":{}:{}", place.line, place.column)).unwrap_or_default();
         let file = terminal_text::clean_line(&found.file.display().to_string());
         out.push_str(&format!("{}: {}\n", paint.heading(&format!("{file}{at}")), paint.changed(found.rule.name())));
-        for line in wrap_text(&terminal_text::clean_line(&mask.apply(&found.what))) {
-            out.push_str(&format!("  {line}\n"));
-        }
+        out.push_str(&terminal_text::wrap_line(&terminal_text::clean_line(&mask.apply(&found.what)), "  ", WIDTH));
         let width = WIDTH - 14;
         let show = |value: &JsonValue| {
             terminal_text::cut_line(&terminal_text::clean_line(&mask.apply(&value.to_json_line())), width)
@@ -30,8 +28,9 @@ pub fn render(findings: &[LintFinding], layers: usize, mask: &Mask, paint: Paint
             }
         }
         if let Some(help) = &found.help {
-            for line in wrap_text(&format!("help: {}", terminal_text::clean_line(&mask.apply(help)))) {
-                out.push_str(&format!("  {}\n", paint.quiet(&line)));
+            let help = format!("help: {}", terminal_text::clean_line(&mask.apply(help)));
+            for line in terminal_text::wrap_line(&help, "", WIDTH - 2).lines() {
+                out.push_str(&format!("  {}\n", paint.quiet(line)));
             }
         }
     }
@@ -44,20 +43,4 @@ pub fn render(findings: &[LintFinding], layers: usize, mask: &Mask, paint: Paint
         }
     });
     out
-}
-
-/// The text in lines of at most [`WIDTH`] columns with their indentation, broken between words.
-fn wrap_text(text: &str) -> Vec<String> {
-    let mut lines = vec![String::new()];
-    for word in text.split(' ') {
-        match lines.last_mut() {
-            Some(line) if line.is_empty() => line.push_str(word),
-            Some(line) if terminal_text::measure_width(line) + terminal_text::measure_width(word) + 3 <= WIDTH => {
-                line.push(' ');
-                line.push_str(word);
-            }
-            _ => lines.push(word.to_owned()),
-        }
-    }
-    lines
 }

@@ -32,6 +32,8 @@ pub fn clean_lines(text: &str) -> String {
 }
 
 /// Breaks a cleaned line at spaces into lines of up to `columns`, each with `indent` and a line break.
+///
+/// `textwrap` measures correctly only with a feature that would also change what `wordwrap` in templates writes to nodes.
 pub fn wrap_line(line: &str, indent: &str, columns: usize) -> String {
     let mut lines: Vec<String> = Vec::new();
     for word in line.split_whitespace() {

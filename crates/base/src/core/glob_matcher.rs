@@ -30,32 +30,42 @@ impl GlobStep {
 
 /// True if the steps match the whole `name`. The time is proportional to the product of both lengths.
 pub fn matches(pattern: &[GlobStep], name: &str) -> bool {
-    let chars: Vec<char> = name.chars().collect();
-    let (mut at, mut next) = (0, 0);
-    let mut star: Option<(usize, usize)> = None;
+    matches_items(pattern, name.chars(), |step| matches!(step, GlobStep::Any), GlobStep::matches_char)
+}
+
+/// The same for other items than characters, such as the names of a path. A star matches any number of items, and every
+/// other step matches one.
+pub fn matches_items<Step, Items: Iterator + Clone>(
+    pattern: &[Step],
+    mut items: Items,
+    is_star: impl Fn(&Step) -> bool,
+    matches_item: impl Fn(&Step, Items::Item) -> bool,
+) -> bool {
+    let mut steps = pattern.iter();
+    let mut after_star = None;
     loop {
-        match (pattern.get(at), chars.get(next)) {
+        let step = steps.next();
+        if step.is_some_and(&is_star) {
+            after_star = Some((steps.clone(), items.clone()));
+            continue;
+        }
+
+        match (step, items.next()) {
             (None, None) => return true,
-            (Some(GlobStep::Any), _) => {
-                star = Some((at, next));
-                at += 1;
-                continue;
-            }
-            (Some(part), Some(one)) if part.matches_char(*one) => {
-                at += 1;
-                next += 1;
-                continue;
+            (Some(step), Some(item)) => {
+                if matches_item(step, item) {
+                    continue;
+                }
             }
             _ => {}
         }
-        match star {
-            Some((part, from)) if from < chars.len() => {
-                star = Some((part, from + 1));
-                at = part + 1;
-                next = from + 1;
-            }
-            _ => return false,
+
+        // The last star takes one more item, and the steps after it start again.
+        let Some((later_steps, later_items)) = &mut after_star else { return false };
+        if later_items.next().is_none() {
+            return false;
         }
+        (steps, items) = (later_steps.clone(), later_items.clone());
     }
 }
 

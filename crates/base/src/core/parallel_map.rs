@@ -1,4 +1,7 @@
 //! Parallel map: the same work on each item of a list, with the results in the order of the items.
+//!
+//! It does not use rayon, whose threads take other items while they wait for a nested map. Some work runs such a map
+//! inside a `OnceLock` that the other items wait for, and there a thread would wait for itself.
 
 use std::panic::resume_unwind;
 use std::sync::OnceLock;

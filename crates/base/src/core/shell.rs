@@ -41,7 +41,14 @@ pub fn join<'a>(words: impl IntoIterator<Item = &'a str>) -> String {
 
 /// Splits a command as a shell does: at spaces, except in quotes and after backslashes. `None` if a quote is not
 /// closed.
+///
+/// `shell_words` takes `#` for the start of a comment. Ansible and Terraform do not, so arguments would get lost.
 pub fn split(command: &str) -> Option<Vec<String>> {
+    split_with_escapes(command, |c| matches!(c, '"' | '\\' | '$' | '`'))
+}
+
+/// The same for a program with its own rule for which characters a backslash escapes within double quotes.
+pub fn split_with_escapes(command: &str, is_escapable: fn(char) -> bool) -> Option<Vec<String>> {
     let mut words = Vec::new();
     let mut word: Option<String> = None;
     let mut chars = command.chars();
@@ -52,7 +59,7 @@ pub fn split(command: &str) -> Option<Vec<String>> {
             (Some('"'), '\\') => {
                 let next = chars.next()?;
                 let word = word.get_or_insert_default();
-                if !matches!(next, '"' | '\\' | '$' | '`') {
+                if !is_escapable(next) {
                     word.push('\\');
                 }
                 word.push(next);
@@ -105,6 +112,7 @@ mod tests {
                 r#"'/opt/my editor/ed' -c "set \"x\"" a\ b '' "\n""#,
                 &["/opt/my editor/ed", "-c", r#"set "x""#, "a b", "", r"\n"],
             ),
+            ("echo #1 b", &["echo", "#1", "b"]),
             ("", &[]),
         ] {
             assert_eq!(

@@ -1,4 +1,6 @@
 //! `%`-formatting as Python does it, for the filter `format`.
+//!
+//! minijinja's `format` has no `%r` and `%u`, and does not write all values as Python's `str` does.
 
 use super::python_methods::{PaddingSide, pad_text};
 use super::{jinja_number, python_text};

@@ -3,7 +3,7 @@
 //! suil leaves them to Terraform, except those that would lead it to another state or plan than the one that suil
 //! shows.
 
-use suil_base::core::{Problem, problem::ProblemKind};
+use suil_base::core::{Problem, problem::ProblemKind, shell};
 
 /// Arguments that change where Terraform works, which state it uses, or the content of a plan file. Those that begin
 /// with `state` are refused as well.
@@ -90,25 +90,10 @@ fn find_refused_argument(text: &str) -> Option<String> {
     })
 }
 
-/// Splits a command line as a shell does, because Terraform reads these variables that way.
+/// Splits a command line as Terraform does: like a shell, but a backslash in double quotes escapes any character.
 fn split_words(text: &str) -> Vec<String> {
-    let (mut words, mut word) = (Vec::new(), None::<String>);
-    let mut quote = None::<char>;
-    let mut letters = text.chars();
-    while let Some(letter) = letters.next() {
-        match (letter, quote) {
-            ('\\', None | Some('"')) => word.get_or_insert_default().extend(letters.next()),
-            (mark, Some(open)) if mark == open => quote = None,
-            ('\'' | '"', None) => {
-                quote = Some(letter);
-                word.get_or_insert_default();
-            }
-            (blank, None) if blank.is_whitespace() => words.extend(word.take()),
-            (letter, _) => word.get_or_insert_default().push(letter),
-        }
-    }
-    words.extend(word);
-    words
+    // Terraform itself refuses to start if a quote is not closed.
+    shell::split_with_escapes(text, |_| true).unwrap_or_default()
 }
 
 #[cfg(test)]
@@ -125,6 +110,7 @@ mod tests {
             ("-\"reconfigure\"", Some("-reconfigure")),
             ("-backend=false", Some("-backend")),
             ("\\-out=x", Some("-out")),
+            (r#""-o\ut=x""#, Some("-out")),
             ("-destroy", Some("-destroy")),
             ("-backend=true", None),
             ("-generate-config-out=x -parallelism=2 -target=a.state", None),

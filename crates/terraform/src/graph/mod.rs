@@ -15,7 +15,6 @@ mod edges;
 mod file_reads;
 mod find_affected;
 mod git_cache;
-mod globset_syntax;
 mod go_template;
 mod graph_check;
 mod graph_scan;

@@ -1,90 +1,81 @@
 //! Patterns for whole paths: `*` matches within a name, `**` any number of names; also `?`, `[a-z]`, `{a,b}`, `\`.
+//!
+//! `globset` would change what they match: its `?` and `[…]` take one byte, so not `é`, and it refuses `[z-a]` and a
+//! single `}`.
 
-use super::globset_syntax::{compile_globs, format_steps};
-use regex::Regex;
-use std::sync::{Arc, OnceLock};
-use suil_base::core::glob_matcher::{GlobStep, parse_class};
+use suil_base::core::glob_matcher::{self, GlobStep, parse_class};
 
 /// The largest number of patterns from the braces of one pattern.
 const MOST: usize = 256;
 
-/// Patterns up to this length always fit into the memory of an expression.
-const SHORT: usize = 1024;
-
 /// A parsed pattern.
 #[derive(Clone, Debug)]
 pub struct PathGlob {
-    /// The literal names at the beginning of every match.
-    fixed: Vec<String>,
-    /// One of these must match the other names. Each name ends with `/`, so that `stacks/**` matches `stacks`.
-    globs: Vec<String>,
-    /// Compiled when a path first has the fixed names: a tree may have a pattern for each stack.
-    matcher: Arc<OnceLock<Option<Regex>>>,
+    /// The patterns that its braces stand for. One of them must match.
+    alternatives: Vec<Vec<GlobSegment>>,
 }
 
-/// The pattern of one name.
-struct GlobSegment {
-    /// In the syntax of `globset`.
-    glob: String,
-    /// The name, if the pattern is literal.
-    name: Option<String>,
+/// The part of a pattern between two slashes.
+#[derive(Clone, Debug)]
+enum GlobSegment {
+    /// `**`
+    AnyNames,
+    Literal(String),
+    Pattern(Vec<GlobStep>),
 }
 
 impl PathGlob {
     /// # Errors
     /// A bracket or a brace is not closed, or the pattern is too large.
     pub fn new(pattern: &str) -> Result<PathGlob, &'static str> {
-        let mut ways: Vec<Vec<GlobSegment>> = Vec::new();
-        let mut plain = vec![pattern.to_owned()];
-        let mut made = 1;
-        while let Some(text) = plain.pop() {
-            match expand_braces(&text)? {
-                Some(more) => {
-                    made += more.len();
-                    if made > MOST {
-                        return Err("it expands to too many patterns");
-                    }
-                    plain.extend(more);
-                }
-                None => ways.push(
-                    text.split('/').filter(|name| !name.is_empty()).map(parse_segment).collect::<Result<_, _>>()?,
-                ),
-            }
-        }
-        let fixed: Vec<String> = match ways.as_slice() {
-            [way] => way.iter().map_while(|segment| segment.name.clone()).collect(),
-            _ => Vec::new(),
-        };
-        let join = |way: &Vec<GlobSegment>| way.iter().skip(fixed.len()).flat_map(|one| [&*one.glob, "/"]).collect();
-        let glob = PathGlob { globs: ways.iter().map(join).collect(), fixed, matcher: Arc::default() };
-        if glob.globs.iter().map(String::len).sum::<usize>() > SHORT && glob.matcher().is_none() {
-            return Err("it is too long");
-        }
-        Ok(glob)
-    }
+        let mut alternatives = Vec::new();
+        let mut unparsed = vec![pattern.to_owned()];
+        let mut count = 1;
+        while let Some(text) = unparsed.pop() {
+            let Some(expansions) = expand_braces(&text)? else {
+                alternatives.push(split_names(&text).map(parse_segment).collect::<Result<_, _>>()?);
+                continue;
+            };
 
-    fn matcher(&self) -> Option<&Regex> {
-        self.matcher.get_or_init(|| compile_globs(&self.globs)).as_ref()
+            count += expansions.len();
+            if count > MOST {
+                return Err("it expands to too many patterns");
+            }
+            unparsed.extend(expansions);
+        }
+        Ok(PathGlob { alternatives })
     }
 
     /// True if the whole `path` matches.
     pub fn matches(&self, path: &str) -> bool {
-        let mut names = path.split('/').filter(|name| !name.is_empty());
-        if !self.fixed.iter().all(|fixed| names.next() == Some(fixed)) {
-            return false;
-        }
-        let rest: String = names.flat_map(|name| [name, "/"]).collect();
-        match self.globs.as_slice() {
-            [glob] if glob.is_empty() => rest.is_empty(),
-            [glob] if glob == "**/" => true,
-            _ => self.matcher().is_some_and(|matcher| matcher.is_match(&rest)),
-        }
+        let is_star = |segment: &GlobSegment| matches!(segment, GlobSegment::AnyNames);
+        (self.alternatives.iter())
+            .any(|segments| glob_matcher::matches_items(segments, split_names(path), is_star, GlobSegment::matches))
     }
 
     /// The literal names at the beginning of every match.
     pub fn fixed_prefix(&self) -> String {
-        self.fixed.join("/")
+        let [segments] = self.alternatives.as_slice() else { return String::new() };
+        let names = segments.iter().map_while(|segment| match segment {
+            GlobSegment::Literal(name) => Some(name.as_str()),
+            _ => None,
+        });
+        names.collect::<Vec<_>>().join("/")
     }
+}
+
+impl GlobSegment {
+    fn matches(&self, name: &str) -> bool {
+        match self {
+            GlobSegment::AnyNames => true,
+            GlobSegment::Literal(literal) => literal == name,
+            GlobSegment::Pattern(steps) => glob_matcher::matches(steps, name),
+        }
+    }
+}
+
+fn split_names(path: &str) -> impl Iterator<Item = &str> + Clone {
+    path.split('/').filter(|name| !name.is_empty())
 }
 
 /// The expansions of the first brace of a pattern; `None` if it has no brace.
@@ -126,6 +117,10 @@ fn expand_braces(pattern: &str) -> Result<Option<Vec<String>>, &'static str> {
 }
 
 fn parse_segment(name: &str) -> Result<GlobSegment, &'static str> {
+    if name == "**" {
+        return Ok(GlobSegment::AnyNames);
+    }
+
     let chars: Vec<char> = name.chars().collect();
     let mut steps = Vec::new();
     let mut at = 0;
@@ -150,7 +145,8 @@ fn parse_segment(name: &str) -> Result<GlobSegment, &'static str> {
         GlobStep::Char(c) => Some(*c),
         _ => None,
     });
-    Ok(GlobSegment { glob: format_steps(&steps), name: plain.collect() })
+    let literal: Option<String> = plain.collect();
+    Ok(literal.map_or(GlobSegment::Pattern(steps), GlobSegment::Literal))
 }
 
 #[cfg(test)]
@@ -205,9 +201,8 @@ mod tests {
     }
 
     #[test]
-    fn a_long_pattern_matches_or_is_refused() {
-        assert!(PathGlob::new(&"?".repeat(SHORT - 1)).expect("a glob").matches(&"é".repeat(SHORT - 1)));
-        assert_eq!(PathGlob::new(&"?".repeat(50_000)).err(), Some("it is too long"));
+    fn a_long_pattern_matches() {
+        assert!(PathGlob::new(&"?".repeat(50_000)).expect("a glob").matches(&"é".repeat(50_000)));
     }
 
     #[test]

@@ -188,7 +188,7 @@ fn to_objects(value: &serde_json::Value) -> impl Iterator<Item = &serde_json::Ma
 
 fn find_output_reads(text: &str) -> BTreeSet<(String, String)> {
     let found = READ.captures_iter(text).map(|found| {
-        let part = |at| found.get(at).map(|part: regex::Match<'_>| part.as_str().to_owned());
+        let part = |at| found.get(at).map(|part| part.as_str().to_owned());
         (part(1).unwrap_or_default(), part(2).or_else(|| part(3)).unwrap_or_else(|| "*".to_owned()))
     });
     found.collect()
