@@ -3,6 +3,7 @@
 //! Enters: YAML text. Leaves: [`YamlValue`] trees, merged. Never connects, never decrypts unasked, never prints.
 
 pub mod editor_schema;
+pub mod key_reader;
 pub mod merge;
 pub mod scalar_resolution;
 pub mod secret;
@@ -13,6 +14,7 @@ pub mod yaml;
 pub mod yaml_value;
 
 pub use crate::core::file_tree::FileTree;
+pub use key_reader::KeyReader;
 pub use merge::{is_same_value, merge_layer};
 pub use secret::{Plaintext, Recipients, SecretKeys, Vault, generate_identity};
 pub use tagged_value::{MergeStrategy, MergeTag, TaggedContent, TaggedEntry, TaggedValue};

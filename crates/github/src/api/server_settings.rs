@@ -18,7 +18,7 @@ use zeroize::Zeroizing;
 
 /// The settings: the key in the file, and the variables. A name that begins with `SUIL_` may also begin with
 /// `STACKORDER_`.
-const SETTINGS: [(&str, &[&str]); 32] = [
+const SETTINGS: [(&str, &[&str]); 31] = [
     ("base_url", &["SUIL_BASE_URL"]),
     ("listen", &["SUIL_LISTEN"]),
     ("store", &["SUIL_STORE", "DATABASE_URL"]),
@@ -50,7 +50,6 @@ const SETTINGS: [(&str, &[&str]); 32] = [
     ("times.resend", &["SUIL_TIME_RESEND"]),
     ("times.redeliver", &["SUIL_TIME_REDELIVER"]),
     ("token", &["SUIL_TOKEN"]),
-    ("version", &[]),
 ];
 
 /// The environment variables by name.
@@ -186,18 +185,15 @@ impl SettingsTable {
         let missing =
             || Problem::new(format!("`{shown}` has no `version`")).at(start).expected("expected `version: 1`");
         let Some(value) = settings_reader::load_mapping(path, &bytes)? else { return Err(missing().into()) };
-        let mut reader = SettingsReader::new(&value, &shown, &list_keys(""), &mut self.problems);
-        match reader.value("version") {
-            None => reader.problems.push(missing()),
-            Some(version) if version.scalar().is_some_and(|scalar| &*scalar.text == "1") => {}
-            Some(version) => reader.reject_value("version", version, "expected 1"),
-        }
+
         let mut found = Vec::new();
-        read_section(&mut reader, "", &mut found);
-        for section in ["github", "keep", "times"] {
-            let above = format!("{section}.");
-            reader.within(section, &list_keys(&above), |reader| read_section(reader, &above, &mut found));
-        }
+        SettingsReader::read(&value, &shown, &mut self.problems, |reader| {
+            read_section(reader, "", &mut found);
+            reader.check_version(missing());
+            for section in ["github", "keep", "times"] {
+                reader.within(section, |reader| read_section(reader, &format!("{section}."), &mut found));
+            }
+        });
         for (key, text, place, is_file) in found {
             let raw = RawSetting { text, name: key.to_owned(), place: Some(place) };
             self.set(key, raw, is_file);
@@ -403,23 +399,11 @@ fn list_variable_names(name: &str) -> Vec<(String, bool)> {
     names.flat_map(|name| [(name.clone(), false), (format!("{name}_FILE"), true)]).collect()
 }
 
-/// The keys of the file directly below `above`, each also with `_file`.
-fn list_keys(above: &str) -> Vec<&'static str> {
-    const SECTIONS: [&str; 3] = ["github", "keep", "times"];
-    static FILES: std::sync::LazyLock<Vec<(String, &'static str)>> = std::sync::LazyLock::new(|| {
-        SETTINGS.iter().filter(|(key, _)| *key != "version").map(|(key, _)| (format!("{key}_file"), *key)).collect()
-    });
-    let below = |key: &'static str| key.strip_prefix(above).filter(|rest| !rest.contains('.'));
-    let files = FILES.iter().filter_map(|(key, _)| below(key.as_str()));
-    let sections = if above.is_empty() { SECTIONS.as_slice() } else { &[] };
-    SETTINGS.iter().filter_map(|(key, _)| below(key)).chain(sections.iter().copied()).chain(files).collect()
-}
-
 /// A value of the file: its setting, its text, its place, and whether the text is the path of a file.
 type FileValue = (&'static str, Zeroizing<String>, Place, bool);
 
 fn read_section(reader: &mut SettingsReader, above: &str, found: &mut Vec<FileValue>) {
-    for (key, _) in SETTINGS.iter().filter(|(key, _)| *key != "version") {
+    for (key, _) in SETTINGS {
         let Some(name) = key.strip_prefix(above).filter(|rest| !rest.contains('.')) else { continue };
         for (name, is_file) in [(name.to_owned(), false), (format!("{name}_file"), true)] {
             let Some(value) = reader.value(&name) else { continue };

@@ -5,8 +5,8 @@ use super::workspace::Workspace;
 use super::yaml_layer::YamlLayer;
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{Place, Problem, Problems, Result, duration::parse_timeout, nearest::find_nearest};
-use suil_base::data::{TaggedValue, YamlValue, yaml_value::ResolvedScalar};
+use suil_base::core::{Place, Problem, Problems, Result, duration::parse_timeout};
+use suil_base::data::{KeyReader, TaggedValue, YamlValue, yaml_value::ResolvedScalar};
 
 /// The keys of `data/common.yaml` and of role files that name a hook.
 pub const KEYS: [&str; 2] = ["before_batch", "after_batch"];
@@ -98,29 +98,27 @@ fn read_hook(key: &str, value: &TaggedValue) -> Result<Option<BatchHook>> {
     let Some(value) = value.resolve_tags()? else { return Ok(None) };
     let mut timeout = TIMEOUT;
     let mut run = &value;
-    if let Some(map) = value.map() {
-        const OWN: [&str; 2] = ["run", "timeout"];
+    if value.map().is_some() {
+        let keys = KeyReader::new(&value);
+        let [written_run, written_timeout] = ["run", "timeout"].map(|name| keys.get(name));
+
         let mut problems = Problems::new();
-        for (name, entry) in map.iter().filter(|(name, _)| !OWN.contains(&&***name)) {
-            let problem = Problem::new(format!("unknown key `{name}` in `{key}`")).at(entry.key);
-            let problem = problem.expected("expected `run` and `timeout`");
-            problems.push(match find_nearest(name, OWN) {
-                Some(near) => problem.help(format!("did you mean `{near}`?")),
-                None => problem,
-            });
+        for (name, place) in keys.list_unknown() {
+            let problem = Problem::new(format!("unknown key `{name}` in `{key}`")).at(place);
+            problems.push(keys.suggest_key(name, problem.expected("expected `run` and `timeout`")));
         }
-        if let Some(entry) = map.get("timeout") {
-            match entry.value.scalar().and_then(|scalar| parse_timeout(&scalar.text)).filter(|limit| !limit.is_zero()) {
+        if let Some(written) = written_timeout {
+            match written.scalar().and_then(|scalar| parse_timeout(&scalar.text)).filter(|limit| !limit.is_zero()) {
                 Some(limit) => timeout = limit,
                 None => problems.push(
                     Problem::new(format!("`timeout` of `{key}` is not a valid duration"))
-                        .at(entry.value.place)
+                        .at(written.place)
                         .expected("expected a duration such as `90s`, `20m` or `1h`"),
                 ),
             }
         }
-        match map.get("run") {
-            Some(entry) => run = &entry.value,
+        match written_run {
+            Some(written) => run = written,
             None => problems.push(Problem::new(format!("`{key}` has no `run`")).at(value.place).expected(EXPECTED)),
         }
         if !problems.is_empty() {

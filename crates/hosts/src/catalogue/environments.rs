@@ -8,11 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::source_text::decode_lossily;
 use suil_base::core::{Place, Problem, Problems, Result, nearest::find_nearest};
-use suil_base::data::{LookupQuery, YamlValue};
+use suil_base::data::{KeyReader, LookupQuery, YamlValue};
 
 /// The word with which a lookup asks for every environment.
 const ALL: &str = "all";
-const SETTINGS: [&str; 3] = ["group", "order", "recipients"];
 
 #[derive(Clone, Debug)]
 pub struct Environments {
@@ -32,14 +31,14 @@ impl Environments {
 
     /// Reads the name of a group, or a mapping with the settings.
     pub(super) fn read(value: &YamlValue) -> Result<Environments> {
-        for (key, entry) in value.map().into_iter().flatten() {
-            if !SETTINGS.contains(&&**key) {
-                let problem = Problem::new(format!("unknown key `{key}` in `environments`")).at(entry.key);
-                return Err(problem.expected("expected `group`, `order` or `recipients`").into());
-            }
+        let keys = KeyReader::new(value);
+        let [group, order, recipients] = ["group", "order", "recipients"].map(|key| keys.get(key));
+        if let Some((key, place)) = keys.list_unknown().next() {
+            let problem = Problem::new(format!("unknown key `{key}` in `environments`")).at(place);
+            return Err(problem.expected("expected `group`, `order` or `recipients`").into());
         }
 
-        let group = value.get("group").unwrap_or(value);
+        let group = group.unwrap_or(value);
         let Some(name) = group.as_str() else {
             let problem = Problem::new("`environments` names no group").at(group.place);
             return Err(problem.expected("expected a key of node files, as in `group: stage`").into());
@@ -52,8 +51,8 @@ impl Environments {
             recipients: BTreeMap::new(),
             names: Vec::new(),
         };
-        value.get("order").map_or(Ok(()), |order| environments.read_order(order))?;
-        value.get("recipients").map_or(Ok(()), |lists| environments.read_recipients(lists))?;
+        order.map_or(Ok(()), |order| environments.read_order(order))?;
+        recipients.map_or(Ok(()), |lists| environments.read_recipients(lists))?;
         Ok(environments)
     }
 

@@ -1,7 +1,7 @@
 //! `runs` in `data/common.yaml`: how long the records of runs are kept.
 
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
-use suil_base::data::YamlValue;
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result, problem};
+use suil_base::data::{KeyReader, YamlValue};
 
 /// Which records of runs are kept: those that match at least one of the two rules. A rule that is not set matches none.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -19,39 +19,38 @@ impl Default for RunRetention {
     }
 }
 
-const KEYS: [&str; 2] = ["keep", "days"];
-
 impl RunRetention {
     /// Reads `{keep: 200, days: 30}`. If only one of the two is given, only that one counts.
     pub(super) fn read(value: &YamlValue) -> Result<RunRetention> {
-        let Some(map) = value.map() else {
+        if value.map().is_none() {
             return Err(Problem::new(format!("`runs` is {}", value.type_name()))
                 .at(value.place)
                 .expected("expected `keep`, `days` or both, as in `{keep: 200, days: 30}`")
                 .into());
-        };
+        }
+
+        let keys = KeyReader::new(value);
         let mut problems = Problems::new();
         let mut retention = RunRetention { count: None, days: None };
-        for (key, member) in map.iter() {
-            let plain = member.value.to_plain_value(&mut |_, _| PlainValue::Null);
-            match (&**key, to_count(&plain)) {
-                ("keep", Some(n)) => retention.count = usize::try_from(n).ok(),
-                ("keep", None) if plain.as_str() == Some("all") => retention.count = Some(usize::MAX),
-                ("days", Some(n)) => retention.days = Some(n),
-                ("keep", None) => {
-                    problems.push(wrong_value_problem("keep", member.value.place, "a number of runs, or `all`"))
-                }
-                ("days", None) => problems.push(wrong_value_problem("days", member.value.place, "a number of days")),
-                (other, _) => {
-                    let problem = Problem::new(format!("`runs` has no key `{other}`")).at(member.key);
-                    let problem = problem.expected("expected `keep` or `days`");
-                    problems.push(match find_nearest(other, KEYS) {
-                        Some(near) => problem.help(format!("did you mean `{near}`?")),
-                        None => problem,
-                    });
-                }
+        if let Some(keep) = keys.get("keep") {
+            match to_count(keep) {
+                Some(count) => retention.count = usize::try_from(count).ok(),
+                None if keep.as_str() == Some("all") => retention.count = Some(usize::MAX),
+                None => problems.push(wrong_value_problem("keep", keep.place, "a number of runs, or `all`")),
             }
         }
+        if let Some(days) = keys.get("days") {
+            match to_count(days) {
+                Some(count) => retention.days = Some(count),
+                None => problems.push(wrong_value_problem("days", days.place, "a number of days")),
+            }
+        }
+        for (key, place) in keys.list_unknown() {
+            let problem = Problem::new(format!("`runs` has no key `{key}`")).at(place);
+            problems.push(keys.suggest_key(key, problem.expected("expected `keep` or `days`")));
+        }
+
+        problem::sort(&mut problems);
         match (problems.is_empty(), retention) {
             (false, _) => Err(problems),
             (true, RunRetention { count: None, days: None }) => Ok(RunRetention::default()),
@@ -60,8 +59,8 @@ impl RunRetention {
     }
 }
 
-fn to_count(value: &PlainValue) -> Option<u32> {
-    value.as_int().and_then(|n| u32::try_from(n).ok())
+fn to_count(value: &YamlValue) -> Option<u32> {
+    value.to_plain_value(&mut |_, _| PlainValue::Null).as_int().and_then(|n| u32::try_from(n).ok())
 }
 
 fn wrong_value_problem(key: &str, place: Place, expected: &str) -> Problem {

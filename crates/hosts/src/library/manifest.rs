@@ -3,7 +3,7 @@
 use super::module_source::ModuleSource;
 use std::collections::BTreeMap;
 use suil_base::core::{FileId, Place, Problem, Problems, Result, file_tree::FileTree, nearest::find_nearest};
-use suil_base::data::{YamlKind, YamlValue, load_data_file};
+use suil_base::data::{KeyReader, YamlKind, YamlValue, load_data_file};
 use suil_base::template::check_relative_path;
 
 const FILE: &str = "modules.yaml";
@@ -41,9 +41,10 @@ impl ModuleManifest {
             return Err(no_repos_problem(place).into());
         };
         let mut manifest = ModuleManifest { modules: BTreeMap::new(), place: file.place };
-        let mut problems = Problems::new();
-        check_keys(&file, &["repos"], &mut problems);
-        match file.get("repos") {
+        let keys = KeyReader::new(&file);
+        let repos = keys.get("repos");
+        let mut problems = report_unknown_keys(&keys);
+        match repos {
             None => problems.push(no_repos_problem(file.place)),
             Some(repos) => match repos.list() {
                 None => problems.push(wrong_value_problem("`repos`", repos, EXAMPLE)),
@@ -57,8 +58,12 @@ impl ModuleManifest {
         if entry.map().is_none() {
             return problems.push(wrong_value_problem("an entry of `repos`", entry, EXAMPLE));
         }
-        check_keys(entry, &["repo", "folder", "modules"], problems);
-        let repo = match entry.get("repo") {
+
+        let keys = KeyReader::new(entry);
+        let [repo, folder, modules] = ["repo", "folder", "modules"].map(|key| keys.get(key));
+        problems.extend(report_unknown_keys(&keys));
+
+        let repo = match repo {
             Some(value) => value.as_str().filter(|repo| !repo.is_empty()).map(str::to_owned).or_else(|| {
                 let expected = "expected `local`, or the address of a git or http source";
                 problems.push(wrong_value_problem("`repo`", value, expected));
@@ -69,11 +74,11 @@ impl ModuleManifest {
                 None
             }
         };
-        let Some(modules) = entry.get("modules") else {
+        let Some(modules) = modules else {
             return problems
                 .push(Problem::new("an entry of `repos` has no `modules`").at(entry.place).expected(EXAMPLE));
         };
-        let folder = entry.get("folder").and_then(|value| {
+        let folder = folder.and_then(|value| {
             let text = value.as_str().map(|text| text.trim_matches('/'));
             let inside = text.filter(|text| check_relative_path(text).is_some() && repo.as_deref() != Some("local"));
             if inside.is_none() {
@@ -170,15 +175,6 @@ fn wrong_value_problem(subject: &str, value: &YamlValue, expected: &str) -> Prob
     Problem::new(format!("{subject} of `modules.yaml` is {found}")).at(value.place).expected(expected)
 }
 
-fn check_keys(value: &YamlValue, known: &[&str], problems: &mut Problems) {
-    let Some(map) = value.map() else { return };
-    for (key, slot) in map.iter().filter(|(key, _)| !known.contains(&&***key)) {
-        let list = known.iter().map(|key| format!("`{key}`")).collect::<Vec<_>>().join(", ");
-        let problem = Problem::new(format!("unknown key `{key}` in `modules.yaml`")).at(slot.key);
-        let problem = problem.expected(format!("expected one of {list}"));
-        problems.push(match find_nearest(key, known.iter().copied()) {
-            Some(near) => problem.help(format!("did you mean `{near}`?")),
-            None => problem,
-        });
-    }
+fn report_unknown_keys(keys: &KeyReader) -> Problems {
+    keys.report_unknown(|key| format!("unknown key `{key}` in `modules.yaml`"))
 }

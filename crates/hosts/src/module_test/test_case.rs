@@ -4,23 +4,8 @@ use crate::catalogue::{NodeHardware, NodeIdentity};
 use crate::edition_line;
 use crate::module::ModuleConfigHeader;
 use std::path::Path;
-use suil_base::core::{Place, PlainValue, Problem, Problems, nearest::find_nearest};
-use suil_base::data::{self, YamlValue};
-
-const KEYS: [&str; 12] = [
-    "about",
-    "node",
-    "config",
-    "others",
-    "facts",
-    "collected",
-    "force",
-    "resources",
-    "operations",
-    "after",
-    "check",
-    "fails",
-];
+use suil_base::core::{Place, PlainValue, Problem, Problems};
+use suil_base::data::{self, KeyReader, YamlValue};
 
 /// A test: inputs and expected results. A result that the test does not name is not checked.
 pub struct ModuleTestCase {
@@ -63,17 +48,20 @@ impl ModuleTestCase {
         let root =
             data::load_data_file(path, bytes)?.and_then(|tagged| tagged.resolve_tags().transpose()).transpose()?;
         let root = root.ok_or_else(empty)?;
-        let mut problems = check_keys(&root, &KEYS);
-        let mut reader = ModuleTestReader { root: &root, problems: &mut problems };
+
+        let (keys, mut problems) = (KeyReader::new(&root), Problems::new());
+        let mut reader = ModuleTestReader { root: &keys, problems: &mut problems };
+        // It describes the test for people.
+        keys.get("about");
         let case = ModuleTestCase {
             module: module.to_owned(),
             test: test.to_owned(),
             header: reader.header(),
-            config: root.get("config").cloned(),
-            others: root.get("others").map(test_data_to_plain_value).unwrap_or_default(),
+            config: keys.get("config").cloned(),
+            others: keys.get("others").map(test_data_to_plain_value).unwrap_or_default(),
             facts: reader.resources("facts").unwrap_or_default(),
-            collected: root.get("collected").map(test_data_to_plain_value),
-            force: root.get("force").map(test_data_to_plain_value).and_then(|v| v.as_bool()).unwrap_or(false),
+            collected: keys.get("collected").map(test_data_to_plain_value),
+            force: keys.get("force").map(test_data_to_plain_value).and_then(|v| v.as_bool()).unwrap_or(false),
             resources: reader.resources("resources"),
             operations: reader.texts("operations"),
             after: reader.resources("after"),
@@ -81,6 +69,8 @@ impl ModuleTestCase {
             fails: reader.texts("fails").and_then(|all| all.into_iter().next()),
             place: root.place,
         };
+
+        problems.splice(0..0, report_unknown_keys(&keys));
         if problems.is_empty() { Ok(case) } else { Err(problems) }
     }
 
@@ -90,64 +80,32 @@ impl ModuleTestCase {
     }
 }
 
-const NODE_KEYS: [&str; 13] = [
-    "name",
-    "role",
-    "roles",
-    "family",
-    "release",
-    "id",
-    "architecture",
-    "cpus",
-    "memory",
-    "container",
-    "ssh_user",
-    "ssh_port",
-    edition_line::KEY,
-];
-
 struct ModuleTestReader<'a> {
-    root: &'a YamlValue,
+    root: &'a KeyReader<'a>,
     problems: &'a mut Problems,
 }
 
 impl ModuleTestReader<'_> {
     fn header(&mut self) -> ModuleConfigHeader {
-        let node = self.root.get("node");
-        if let Some(node) = node {
-            self.problems.extend(check_keys(node, &[&NODE_KEYS[..], &NodeIdentity::KEYS].concat()));
-        }
-        let field = |name: &str| node.and_then(|node| node.get(name)).map(test_data_to_plain_value);
+        let node = self.root.get("node").map(KeyReader::new);
+        let written = |name: &str| node.as_ref()?.get(name);
+        let field = |name: &str| written(name).map(test_data_to_plain_value);
         let text = |name: &str, default: &str| match field(name) {
             Some(PlainValue::Str(text)) => text,
             _ => default.to_owned(),
         };
         let number = |name: &str, default: i64| field(name).and_then(|value| value.as_int()).unwrap_or(default);
-        let usual = NodeHardware::example();
-        let family = text("family", "debian");
-        let mut identity = NodeIdentity::example().to_plain_value();
-        for key in NodeIdentity::KEYS {
-            // A version such as 24.10 is a text.
-            let written = node.and_then(|node| node.get(key)).and_then(YamlValue::scalar).filter(|_| key == "version");
-            written
-                .map(|scalar| PlainValue::from(&*scalar.text))
-                .or(field(key))
-                .into_iter()
-                .for_each(|value| identity.set(key, value));
-        }
+
+        let name = text("name", "test.example.com");
+        let role = text("role", "test");
         let roles = field("roles")
             .and_then(|roles| roles.as_list()?.iter().map(|role| role.as_str().map(str::to_owned)).collect());
-        if let Some(line) = node.and_then(|node| node.get(edition_line::KEY)) {
-            self.problems.extend(edition_line::check_value(line).err());
-        }
-
-        ModuleConfigHeader {
-            roles: roles.unwrap_or_else(|| vec![text("role", "test")]),
-            identity,
-            job_nodes: PlainValue::map(),
-            os_layer_note: None,
-            node: text("name", "test.example.com"),
-            role: text("role", "test"),
+        let family = text("family", "debian");
+        let usual = NodeHardware::example();
+        let mut header = ModuleConfigHeader {
+            node: name,
+            roles: roles.unwrap_or_else(|| vec![role.clone()]),
+            role,
             release: field("release").unwrap_or(PlainValue::Int(12)),
             id: Some(text("id", if family == "redhat" { "rocky" } else { &family })),
             family: Some(family),
@@ -157,7 +115,24 @@ impl ModuleTestReader<'_> {
             is_container: Some(field("container") == Some(PlainValue::Bool(true))),
             ssh_user: text("ssh_user", "root"),
             ssh_port: field("ssh_port").and_then(|port| port.as_int()?.try_into().ok()).unwrap_or(22),
+            identity: NodeIdentity::example().to_plain_value(),
+            job_nodes: PlainValue::map(),
+            os_layer_note: None,
+        };
+        let edition = written(edition_line::KEY);
+
+        for key in NodeIdentity::KEYS {
+            let Some(value) = written(key) else { continue };
+            match value.scalar() {
+                // A version such as 24.10 is a text.
+                Some(scalar) if key == "version" => header.identity.set(key, &*scalar.text),
+                _ => header.identity.set(key, test_data_to_plain_value(value)),
+            }
         }
+
+        self.problems.extend(node.iter().flat_map(report_unknown_keys));
+        self.problems.extend(edition.and_then(|line| edition_line::check_value(line).err()));
+        header
     }
 
     /// Reads a list of texts, or one text.
@@ -210,19 +185,8 @@ impl ModuleTestReader<'_> {
     }
 }
 
-fn check_keys(value: &YamlValue, known: &[&str]) -> Problems {
-    let keys = value.map().into_iter().flatten().filter(|(key, _)| !known.contains(&&***key));
-    keys.map(|(key, slot)| {
-        let problem = Problem::new(format!("unknown key `{key}` in a test")).at(slot.key).expected(format!(
-            "expected one of {}",
-            known.iter().map(|k| format!("`{k}`")).collect::<Vec<_>>().join(", ")
-        ));
-        match find_nearest(key, known.iter().copied()) {
-            Some(guess) => problem.help(format!("did you mean `{guess}`?")),
-            None => problem,
-        }
-    })
-    .collect()
+fn report_unknown_keys(keys: &KeyReader) -> Problems {
+    keys.report_unknown(|key| format!("unknown key `{key}` in a test"))
 }
 
 /// Returns the value without places. Tests have no key, so a secret stays its ciphertext.

@@ -26,8 +26,6 @@ pub struct RenderSettings {
     pub sensitive: bool,
 }
 
-const KEYS: &[&str] = &["hcl", "markers", "stacks_path", "stacks_environments", "declare", "sensitive"];
-
 impl RenderSettings {
     /// Reads the content of the file; an empty one has no settings.
     ///
@@ -36,25 +34,25 @@ impl RenderSettings {
     pub fn read(shown: &Path, bytes: &[u8]) -> Result<RenderSettings> {
         let Some(value) = settings_reader::load_mapping(shown, bytes)? else { return Ok(RenderSettings::default()) };
         let mut problems = Problems::new();
-        let mut reader = SettingsReader::new(&value, FILE, KEYS, &mut problems);
-        // True for the second choice.
-        let second = |reader: &mut SettingsReader, key: &str, words: [&str; 2]| {
-            reader.choice(key, &words).is_some_and(|found| words.get(1) == Some(&found.as_str()))
-        };
-        let settings = RenderSettings {
-            dialect: match second(&mut reader, "hcl", ["terraform", "hcl2-7.2"]) {
+        let settings = SettingsReader::read(&value, FILE, &mut problems, |reader| RenderSettings {
+            dialect: match is_second_choice(reader, "hcl", ["terraform", "hcl2-7.2"]) {
                 true => HclDialect::PythonHcl2,
                 false => HclDialect::Terraform,
             },
             markers: reader.bool("markers", false),
-            real_path: second(&mut reader, "stacks_path", ["original", "real"]),
-            closed: second(&mut reader, "stacks_environments", ["open", "closed"]),
-            declare_all: second(&mut reader, "declare", ["original", "all"]),
+            real_path: is_second_choice(reader, "stacks_path", ["original", "real"]),
+            closed: is_second_choice(reader, "stacks_environments", ["open", "closed"]),
+            declare_all: is_second_choice(reader, "declare", ["original", "all"]),
             sensitive: reader.bool("sensitive", false),
-        };
+        });
+
         problem::sort(&mut problems);
         if problems.is_empty() { Ok(settings) } else { Err(problems) }
     }
+}
+
+fn is_second_choice(reader: &mut SettingsReader, key: &str, [default, other]: [&str; 2]) -> bool {
+    reader.choice(key, &[default, other]).is_some_and(|word| word == other)
 }
 
 #[cfg(test)]

@@ -1,12 +1,12 @@
 //! Reads small settings files: mappings with known keys. All problems are collected.
 
 use std::path::Path;
-use suil_base::core::{FileId, Place, Problem, Problems, Result, nearest::find_nearest};
-use suil_base::data::{ResolvedScalar, YamlMap, YamlValue, load_data_file};
+use suil_base::core::{FileId, Place, Problem, Problems, Result};
+use suil_base::data::{KeyReader, ResolvedScalar, YamlMap, YamlValue, load_data_file};
 
-/// A mapping that is being read.
+/// A mapping that is being read. Its known keys are those that are read from it, as in [`KeyReader`].
 pub struct SettingsReader<'a> {
-    map: Option<&'a YamlMap>,
+    keys: KeyReader<'a>,
     /// The path to it, with a dot at the end; empty at the top.
     above: String,
     file: &'a str,
@@ -26,61 +26,51 @@ pub fn to_file_start(shown: &Path, bytes: &[u8]) -> Place {
     Place::start(FileId::new(shown, String::from_utf8_lossy(bytes).into_owned()))
 }
 
-/// The keys in backticks. If a key also exists with `_file`, it is listed once.
-fn list_known_keys(known: &[&str]) -> String {
-    let is_file_form = |key: &&&str| key.strip_suffix("_file").is_some_and(|plain| known.contains(&plain));
-    let plain = known.iter().filter(|key| !is_file_form(key)).map(|key| format!("`{key}`"));
-    let list = plain.collect::<Vec<_>>().join(", ");
-    match known.iter().any(|key| is_file_form(&key)) {
-        true => format!("{list}; with `_file` after a key, its value is the path of a file with the value"),
-        false => list,
-    }
-}
-
 impl<'a> SettingsReader<'a> {
-    /// Reads `value`, which may only have these keys.
-    pub fn new(value: &'a YamlValue, file: &'a str, known: &[&str], problems: &'a mut Problems) -> SettingsReader<'a> {
-        let mut reader = SettingsReader::new_partial(value, file, problems);
-        reader.reject_unknown(known);
-        reader
+    /// Reads `value` with `read`. A key that `read` does not ask for is a problem.
+    pub fn read<T>(
+        value: &'a YamlValue,
+        file: &'a str,
+        problems: &'a mut Problems,
+        read: impl FnOnce(&mut SettingsReader) -> T,
+    ) -> T {
+        SettingsReader::new_partial(value, file, problems).read_whole(read)
     }
 
     /// Reads some keys of `value`, which may have others.
     pub fn new_partial(value: &'a YamlValue, file: &'a str, problems: &'a mut Problems) -> SettingsReader<'a> {
-        SettingsReader { map: value.map(), above: String::new(), file, problems }
+        SettingsReader { keys: KeyReader::new(value), above: String::new(), file, problems }
     }
 
     /// The mapping, if it is one.
     pub fn map(&self) -> Option<&'a YamlMap> {
-        self.map
+        self.keys.map()
     }
 
-    fn reject_unknown(&mut self, known: &[&str]) {
-        for (name, entry) in self.map.into_iter().flatten().filter(|(name, _)| !known.contains(&&***name)) {
-            let problem = Problem::new(format!("unknown key `{}{name}` in `{}`", self.above, self.file));
-            let problem = problem.at(entry.key).expected(format!("expected one of {}", list_known_keys(known)));
-            self.problems.push(match find_nearest(name, known.iter().copied()) {
-                Some(near) => problem.help(format!("did you mean `{near}`?")),
-                None => problem,
-            });
-        }
+    fn read_whole<T>(mut self, read: impl FnOnce(&mut SettingsReader) -> T) -> T {
+        let first = self.problems.len();
+        let settings = read(&mut self);
+
+        // A misspelt key comes first, because it may be the cause of the other problems.
+        let unknown = self.keys.report_unknown(|key| format!("unknown key `{}{key}` in `{}`", self.above, self.file));
+        self.problems.splice(first..first, unknown);
+        settings
     }
 
-    /// Reads the mapping under `key`, which may only have these keys.
-    pub fn within<T>(&mut self, key: &str, known: &[&str], read: impl FnOnce(&mut SettingsReader) -> T) -> Option<T> {
+    /// Reads the mapping under `key`, which may only have the keys that `read` asks for.
+    pub fn within<T>(&mut self, key: &str, read: impl FnOnce(&mut SettingsReader) -> T) -> Option<T> {
         let value = self.value(key)?;
         if value.map().is_none() {
             self.reject_value(key, value, "expected keys with values");
             return None;
         }
         let above = format!("{}{key}.", self.above);
-        let mut reader = SettingsReader { map: value.map(), above, file: self.file, problems: self.problems };
-        reader.reject_unknown(known);
-        Some(read(&mut reader))
+        let reader = SettingsReader { keys: KeyReader::new(value), above, file: self.file, problems: self.problems };
+        Some(reader.read_whole(read))
     }
 
     pub fn value(&self, key: &str) -> Option<&'a YamlValue> {
-        self.map?.get(key).map(|entry| &entry.value)
+        self.keys.get(key)
     }
 
     /// The keys of the mapping under `key`, their places and their values.
@@ -108,6 +98,15 @@ impl<'a> SettingsReader<'a> {
     pub fn add_problem(&mut self, key: &str, what: impl std::fmt::Display, place: Place, expected: &str) {
         let problem = Problem::new(format!("`{}{key}` {what}", self.above)).at(place);
         self.problems.push(problem.expected(expected));
+    }
+
+    /// Requires `version: 1`. `missing` is the problem of a file without the key.
+    pub fn check_version(&mut self, missing: Problem) {
+        match self.value("version") {
+            None => self.problems.push(missing),
+            Some(version) if version.scalar().is_some_and(|scalar| &*scalar.text == "1") => {}
+            Some(version) => self.reject_value("version", version, "expected 1"),
+        }
     }
 
     pub fn bool(&mut self, key: &str, default: bool) -> bool {
@@ -143,17 +142,5 @@ impl<'a> SettingsReader<'a> {
             self.reject_value(key, value, &format!("expected {list}"));
         }
         found.map(str::to_owned)
-    }
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn a_key_that_may_name_a_file_is_listed_once() {
-        assert_eq!(list_known_keys(&["a", "b"]), "`a`, `b`");
-        let list = list_known_keys(&["a", "times", "a_file"]);
-        assert!(list.starts_with("`a`, `times`; with `_file` after a key"), "{list}");
     }
 }

@@ -63,38 +63,6 @@ pub struct EnvironmentSelector {
     pub environment: ConfigText,
 }
 
-const KEYS: [&str; 15] = [
-    "version",
-    "strict",
-    "stacks",
-    "modules",
-    "tool",
-    "tool_version",
-    "environments",
-    "backend_config",
-    "var_files",
-    "env",
-    "apply",
-    "propagate",
-    "drift",
-    "plan_output",
-    "watch",
-];
-const STACKS: [&str; 7] = ["discover", "include", "exclude", "ignore", "ignore_lockfile", "instances", "backends"];
-const APPLY: [&str; 11] = [
-    "mode",
-    "require_approvals",
-    "require_codeowner_review",
-    "four_eyes",
-    "allowed_teams",
-    "from_plan",
-    "max_parallel",
-    "require_current",
-    "barrier",
-    "branches",
-    "only_shown",
-];
-
 const LOCKFILE: &str = "**/.terraform.lock.hcl";
 
 impl Default for RootConfig {
@@ -151,44 +119,45 @@ impl RootConfig {
         };
         let mut problems = Problems::new();
         let mut root = RootConfig { is_written: true, every_backend: false, ..RootConfig::default() };
-        let mut reader = SettingsReader::new(&value, super::ROOT_FILE, &KEYS, &mut problems);
-        match reader.value("version") {
-            None => reader.problems.push(report_missing_version(value.place)),
-            Some(version) if version.scalar().is_some_and(|scalar| &*scalar.text == "1") => {}
-            Some(version) => reader.reject_value("version", version, "expected 1"),
-        }
-        check_safeguard(&mut reader, "strict", purpose);
-        reader.within("stacks", &STACKS, |reader| root.read_stacks(reader));
-        let modules = reader.within("modules", &["paths"], |reader| read_globs(reader, "paths"));
+        SettingsReader::read(&value, super::ROOT_FILE, &mut problems, |reader| {
+            reader.check_version(report_missing_version(value.place));
+            root.read_settings(reader, purpose);
+        });
+        if problems.is_empty() { Ok(root) } else { Err(problems) }
+    }
+
+    fn read_settings(&mut self, reader: &mut SettingsReader, purpose: ConfigPurpose) {
+        check_safeguard(reader, "strict", purpose);
+        reader.within("stacks", |reader| self.read_stacks(reader));
+        let modules = reader.within("modules", |reader| read_globs(reader, "paths"));
         if let Some(modules) = modules.flatten().filter(|globs| !globs.is_empty()) {
-            root.modules = modules;
+            self.modules = modules;
         }
-        root.tool = reader.choice("tool", &["terraform", "tofu"]);
-        root.tool_version = reader.text("tool_version").map(|text| text.text).unwrap_or_default();
-        root.environments = read_environments(&mut reader);
-        root.backend_config = reader.templates("backend_config");
-        root.var_files = reader.templates("var_files");
-        reader.reject_negations("watch");
-        root.watch = reader.templates("watch");
-        root.env = read_env_vars(&mut reader);
-        reader.within("apply", &APPLY, |reader| root.read_apply(reader, purpose));
-        reader.within("propagate", &["dependents", "cross_repo"], |reader| {
-            root.policy.dependents = reader.bool("dependents", true);
-            root.policy.plans_other_repos =
+
+        self.tool = reader.choice("tool", &["terraform", "tofu"]);
+        self.tool_version = reader.text("tool_version").map(|text| text.text).unwrap_or_default();
+        self.environments = read_environments(reader);
+        self.backend_config = reader.templates("backend_config");
+        self.var_files = reader.templates("var_files");
+        self.env = read_env_vars(reader);
+
+        reader.within("apply", |reader| self.read_apply(reader, purpose));
+        reader.within("propagate", |reader| {
+            self.policy.dependents = reader.bool("dependents", true);
+            self.policy.plans_other_repos =
                 reader.choice("cross_repo", &["off", "plan"]).is_some_and(|word| word == "plan");
         });
-        reader.within("drift", &["schedule", "open_issue"], |reader| root.read_drift(reader));
+        reader.within("drift", |reader| self.read_drift(reader));
         if let Some(word) = reader.choice("plan_output", &["full", "summary"]) {
-            root.plan_output = word;
+            self.plan_output = word;
         }
-        if problems.is_empty() { Ok(root) } else { Err(problems) }
+        self.watch = reader.pattern_templates("watch");
     }
 
     fn read_stacks(&mut self, reader: &mut SettingsReader) {
         if let Some(globs) = read_globs(reader, "discover").filter(|globs| !globs.is_empty()) {
             self.discover = globs;
         }
-        self.exclude = read_globs(reader, "exclude").unwrap_or_default();
         let include = reader.texts("include").unwrap_or_default();
         let list = reader.value("include").and_then(|value| value.list()).unwrap_or_default();
         for (text, value) in include.into_iter().zip(list) {
@@ -197,6 +166,7 @@ impl RootConfig {
                 None => reader.reject_value("include", value, "expected a folder below the root"),
             }
         }
+        self.exclude = read_globs(reader, "exclude").unwrap_or_default();
         reader.reject_negations("ignore");
         // An invalid glob ignores nothing; the scan warns about it.
         if let Some(ignore) = reader.texts("ignore") {
@@ -205,7 +175,7 @@ impl RootConfig {
         if reader.bool("ignore_lockfile", false) {
             self.policy.ignore.push(LOCKFILE.to_owned());
         }
-        reader.within("instances", &["from_var_files"], |reader| {
+        reader.within("instances", |reader| {
             let text = reader.text("from_var_files").filter(|text| !text.text.is_empty());
             let (Some(text), Some(value)) = (text, reader.value("from_var_files")) else { return };
             let below = text.text.trim_start_matches("../");
@@ -229,8 +199,6 @@ impl RootConfig {
     }
 
     fn read_apply(&mut self, reader: &mut SettingsReader, purpose: ConfigPurpose) {
-        check_safeguard(reader, "only_shown", purpose);
-
         let policy = &mut self.policy;
         if let Some(mode) = reader.choice("mode", &["before_merge", "on_merge"]) {
             policy.mode = mode;
@@ -238,12 +206,12 @@ impl RootConfig {
         policy.require_approvals = reader.number("require_approvals", 0, 0);
         policy.require_codeowner_review = reader.bool("require_codeowner_review", false);
         policy.four_eyes = reader.bool("four_eyes", false);
-        policy.require_current = reader.bool("require_current", true);
-        policy.barrier = reader.bool("barrier", true);
+        self.allowed_teams = reader.texts("allowed_teams").unwrap_or_default().into_iter().map(|t| t.text).collect();
+        policy.allowed_teams.clone_from(&self.allowed_teams);
         policy.from_plan = reader.bool("from_plan", true);
         policy.max_parallel = reader.number("max_parallel", 1, policy.max_parallel);
-        self.allowed_teams = reader.texts("allowed_teams").unwrap_or_default().into_iter().map(|t| t.text).collect();
-        self.policy.allowed_teams.clone_from(&self.allowed_teams);
+        policy.require_current = reader.bool("require_current", true);
+        policy.barrier = reader.bool("barrier", true);
 
         for ConfigText { text: pattern, at } in reader.texts("branches").unwrap_or_default() {
             if let Err(reason) = PathGlob::new(&pattern) {
@@ -253,11 +221,13 @@ impl RootConfig {
             }
             self.policy.branches.push(pattern);
         }
+        check_safeguard(reader, "only_shown", purpose);
     }
 
     fn read_drift(&mut self, reader: &mut SettingsReader) {
+        let schedule = reader.text("schedule").zip(reader.value("schedule"));
         self.policy.opens_drift_issues = reader.bool("open_issue", false);
-        let (Some(schedule), Some(value)) = (reader.text("schedule"), reader.value("schedule")) else { return };
+        let Some((schedule, value)) = schedule else { return };
 
         match DriftSchedule::parse(&schedule.text) {
             Ok(parsed) => self.policy.drift_schedule = parsed,

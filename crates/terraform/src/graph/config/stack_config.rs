@@ -38,37 +38,8 @@ pub struct EnvVarConfig {
     pub drift: Option<ConfigText>,
 }
 
-const KEYS: [&str; 14] = [
-    "depends_on",
-    "ignore_inferred",
-    "instances",
-    "workspace",
-    "backend_config",
-    "var_files",
-    "env",
-    "tool",
-    "tool_version",
-    "environment",
-    "apply",
-    "plan_output",
-    "watch",
-    "prevent_destroy",
-];
-
-/// The settings that an instance may have.
-const INSTANCE: [&str; 11] = [
-    "environment",
-    "workspace",
-    "backend_config",
-    "var_files",
-    "env",
-    "plan_output",
-    "apply",
-    "depends_on",
-    "ignore_inferred",
-    "watch",
-    "prevent_destroy",
-];
+/// The key with the name of an instance in a list.
+const NAME_KEY: &str = "name";
 
 /// Prefixes that environment variables must not have, and names that are not allowed.
 const PREFIXES: [&str; 5] = ["STACKORDER_", "SUIL_", "GITHUB_", "ACTIONS_", "RUNNER_"];
@@ -82,27 +53,31 @@ impl StackConfig {
     pub fn read(shown: &Path, bytes: &[u8]) -> Result<StackConfig> {
         let Some(value) = settings_reader::load_mapping(shown, bytes)? else { return Ok(StackConfig::default()) };
         let mut problems = Problems::new();
-        let mut reader = SettingsReader::new(&value, super::STACK_FILE, &KEYS, &mut problems);
-        let mut own = StackConfig::read_common(&mut reader);
-        own.tool = reader.choice("tool", &["terraform", "tofu"]);
-        own.tool_version = reader.text("tool_version").map(|text| text.text);
-        own.instances = read_instances(&mut reader);
+        let own = SettingsReader::read(&value, super::STACK_FILE, &mut problems, |reader| {
+            let common = StackConfig::read_common(reader);
+            StackConfig {
+                instances: read_instances(reader),
+                tool: reader.choice("tool", &["terraform", "tofu"]),
+                tool_version: reader.text("tool_version").map(|text| text.text),
+                ..common
+            }
+        });
         if problems.is_empty() { Ok(own) } else { Err(problems) }
     }
 
+    /// Reads the settings that both a stack and an instance may have.
     fn read_common(reader: &mut SettingsReader) -> StackConfig {
-        reader.reject_negations("watch");
         StackConfig {
             depends_on: read_stack_keys(reader, "depends_on"),
             ignore_inferred: read_stack_keys(reader, "ignore_inferred"),
             workspace: read_workspace(reader),
             backend_config: reader.templates("backend_config"),
             var_files: reader.templates("var_files"),
-            watch: reader.templates("watch"),
             env: read_env_vars(reader),
             environment: reader.template("environment"),
             allowed_teams: read_allowed_teams(reader).unwrap_or_default(),
             plan_output: reader.choice("plan_output", &["full", "summary"]),
+            watch: reader.pattern_templates("watch"),
             prevent_destroy: reader.value("prevent_destroy").map(|_| reader.bool("prevent_destroy", false)),
             ..StackConfig::default()
         }
@@ -111,7 +86,7 @@ impl StackConfig {
 
 /// `apply.allowed_teams` of a stack.
 fn read_allowed_teams(reader: &mut SettingsReader) -> Option<Vec<String>> {
-    reader.within("apply", &["allowed_teams"], |reader| {
+    reader.within("apply", |reader| {
         let texts = reader.texts("allowed_teams").unwrap_or_default();
         texts.into_iter().map(|text| text.text).collect()
     })
@@ -200,9 +175,17 @@ fn check_env_var_name(name: &str) -> Option<&'static str> {
 }
 
 /// Reads the settings of an instance.
-fn read_instance(reader: &mut SettingsReader, name: &str, value: &YamlValue, known: &[&str]) -> StackConfig {
+fn read_instance(reader: &mut SettingsReader, name: &str, value: &YamlValue, is_list_item: bool) -> StackConfig {
     let mut problems = Problems::new();
-    let own = StackConfig::read_common(&mut SettingsReader::new(value, super::STACK_FILE, known, &mut problems));
+    let own = SettingsReader::read(value, super::STACK_FILE, &mut problems, |reader| {
+        let own = StackConfig::read_common(reader);
+        if is_list_item {
+            // The caller has read the name. This makes it a known key.
+            reader.value(NAME_KEY);
+        }
+        own
+    });
+
     let tell = |problem: Problem| problem.note(format!("it is in instance `{name}`"));
     reader.problems.extend(problems.into_iter().map(tell));
     own
@@ -214,12 +197,12 @@ fn read_instances(reader: &mut SettingsReader) -> Option<Vec<(ConfigText, StackC
     if let Some(list) = value.list() {
         for item in list {
             // `{name: eu, var_files: [...]}` means the same as `eu: {var_files: [...]}`.
-            match item.get("name") {
+            match item.get(NAME_KEY) {
                 Some(name) => {
                     let Some(text) = reader.text_of("instances.name", name, "expected the name of an instance") else {
                         continue;
                     };
-                    let own = read_instance(reader, &text.text, item, &[&INSTANCE[..], &["name"]].concat());
+                    let own = read_instance(reader, &text.text, item, true);
                     found.push((text, own));
                 }
                 None => {
@@ -236,7 +219,7 @@ fn read_instances(reader: &mut SettingsReader) -> Option<Vec<(ConfigText, StackC
                 reader.reject_value(&format!("instances.{name}"), value, "expected keys with values; `{}` for none");
                 continue;
             }
-            let own = read_instance(reader, name, value, &INSTANCE);
+            let own = read_instance(reader, name, value, false);
             found.push((text, own));
         }
     } else {

@@ -85,6 +85,12 @@ impl SettingsReader<'_> {
         }
     }
 
+    /// A list of patterns that may be templates.
+    pub fn pattern_templates(&mut self, key: &str) -> Vec<ConfigText> {
+        self.reject_negations(key);
+        self.templates(key)
+    }
+
     /// A list of texts that may be templates.
     pub fn templates(&mut self, key: &str) -> Vec<ConfigText> {
         let texts = self.texts(key).unwrap_or_default();
