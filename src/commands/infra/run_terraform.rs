@@ -124,7 +124,8 @@ fn run_in_stack(
     options: &RunTerraformOptions,
 ) -> CliResult {
     let (command, _) = find_command(arguments);
-    let is_destroy_flag = |word: &String| matches!(word.trim_start_matches('-'), "destroy" | "destroy=true");
+    let is_destroy_flag =
+        |word: &OsString| matches!(word.to_string_lossy().trim_start_matches('-'), "destroy" | "destroy=true");
     if command == "destroy" || command == "apply" && arguments.iter().any(is_destroy_flag) {
         stack.check_may_be_destroyed()?;
     }
