@@ -3,7 +3,7 @@
 
 use base64::Engine;
 use chrono::TimeDelta;
-use fluent_uri::Iri;
+use iri_string::types::IriStr;
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
 use std::path::{Path, PathBuf};
@@ -151,7 +151,7 @@ pub fn has_app_settings(environment: &Environment) -> bool {
 impl ServerSettings {
     /// The host of the public address.
     pub fn public_host(&self) -> Option<&str> {
-        Some(Iri::parse(self.base_url.as_str()).ok()?.authority()?.host())
+        Some(IriStr::new(&self.base_url).ok()?.authority_components()?.host())
     }
 
     /// Reads the settings. `listen` comes from the command line.
@@ -417,18 +417,18 @@ fn read_section(reader: &mut SettingsReader, above: &str, found: &mut Vec<FileVa
 
 fn parse_base_url(text: &str) -> Option<String> {
     let text = text.trim_end_matches('/');
-    let address = Iri::parse(text).ok()?;
-    let server = address.authority()?;
+    let address = IriStr::new(text).ok()?;
+    let server = address.authority_components()?;
 
-    let is_web = matches!(address.scheme().as_str(), "http" | "https") && !server.host().is_empty();
-    let is_plain = !server.has_userinfo() && !address.has_query() && !address.has_fragment();
+    let is_web = matches!(address.scheme_str(), "http" | "https") && !server.host().is_empty();
+    let is_plain = server.userinfo().is_none() && address.query().is_none() && address.fragment().is_none();
     (is_web && is_plain).then(|| text.to_owned())
 }
 
 /// Returns the host, port and path of an address of the settings.
 pub fn remove_scheme(url: &str) -> String {
-    let Ok(address) = Iri::parse(url) else { return url.to_owned() };
-    format!("{}{}", address.authority().map_or("", |server| server.as_str()), address.path())
+    let Ok(address) = IriStr::new(url) else { return url.to_owned() };
+    format!("{}{}", address.authority_str().unwrap_or_default(), address.path_str())
 }
 
 /// Reads PEM, PEM with `\n` as two characters, or base64 of PEM.

@@ -1,7 +1,7 @@
 //! HTTPS requests to module registries: a `GET` with JSON in the response. Nothing is sent through a proxy, and no
 //! connection is reused.
 
-use fluent_uri::{Uri, UriRef};
+use iri_string::types::{UriAbsoluteString, UriReferenceStr, UriStr};
 use std::io::ErrorKind;
 use std::time::Duration;
 use suil_base::core::Problem;
@@ -24,31 +24,31 @@ const MAX_REDIRECTS: usize = 5;
 
 /// An address for HTTPS, with a host and without a login.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct HttpsAddress(Uri<String>);
+pub struct HttpsAddress(UriAbsoluteString);
 
 impl HttpsAddress {
     /// `None` if the text has another scheme or is not an address.
     pub fn parse(text: &str) -> Option<HttpsAddress> {
-        let address = Uri::parse(text).ok()?;
-        let has_plain_host =
-            address.authority().is_some_and(|server| !server.host().is_empty() && !server.has_userinfo());
-        (address.scheme().as_str() == "https" && has_plain_host)
-            .then(|| HttpsAddress(address.strip_fragment().to_owned()))
+        let address = UriStr::new(text).ok()?.to_absolute();
+        let server = address.authority_components()?;
+
+        let is_allowed = address.scheme_str() == "https" && !server.host().is_empty() && server.userinfo().is_none();
+        is_allowed.then(|| HttpsAddress(address.to_owned()))
     }
 
     /// Resolves the `target` of a link or a redirect from this address.
     pub fn join(&self, target: &str) -> Option<HttpsAddress> {
-        let address = UriRef::parse(target).ok()?.resolve_against(&self.0).ok()?;
-        HttpsAddress::parse(address.as_str())
+        let address = UriReferenceStr::new(target).ok()?.resolve_against(&self.0);
+        HttpsAddress::parse(&address.to_string())
     }
 
     /// `host`, or `host:port`.
     pub fn server(&self) -> &str {
-        self.0.authority().map_or("", |server| server.as_str())
+        self.0.authority_str().unwrap_or_default()
     }
 
     pub fn path(&self) -> &str {
-        self.0.path().as_str()
+        self.0.path_str()
     }
 }
 

@@ -5,7 +5,7 @@ use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
 use crate::resource::node_text::OutputFilter;
 use crate::resource::{HealthProbe, ResourceId};
-use fluent_uri::Iri;
+use iri_string::types::IriStr;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
@@ -153,7 +153,7 @@ impl HealthAnswers {
 }
 
 pub fn find_host(url: &str) -> Option<&str> {
-    Some(Iri::parse(url).ok()?.authority()?.host())
+    Some(IriStr::new(url).ok()?.authority_components()?.host())
 }
 
 impl AnswerPace {
