@@ -178,7 +178,7 @@ fn a_plan_shows_nothing_behind_such_a_symlink() {
     let requests = ["home/file", "home/folder/shadow", "home/mine", "root/led/x", "root/led/none"].map(asked);
     for shell in shells() {
         let facts = shell.ask(&requests);
-        let file = PathState::read(&facts, &requests[0]).expect("known");
+        let file = facts.read::<PathState>(&requests[0]).expect("known");
         assert_eq!((file.sha256, file.content), (None, None), "{}", shell.name);
         let why = file.stray.expect("a reason");
         assert!(
@@ -186,14 +186,14 @@ fn a_plan_shows_nothing_behind_such_a_symlink() {
                 && why.ends_with("belongs to another user"),
             "{why}"
         );
-        let below = PathState::read(&facts, &requests[1]).expect_err("unknown");
+        let below = facts.read::<PathState>(&requests[1]).expect_err("unknown");
         assert!(below.contains("home/folder is not followed: the user nobody can change it"), "{} {below}", shell.name);
-        let mine = PathState::read(&facts, &requests[2]).expect("known");
+        let mine = facts.read::<PathState>(&requests[2]).expect("known");
         assert_eq!((mine.content.as_deref(), mine.stray), (Some(&b"mine\n"[..]), None), "{}", shell.name);
         for (request, real, content) in
             [(&requests[3], "root/etc/x", Some(&b"x\n"[..])), (&requests[4], "root/etc/none", None)]
         {
-            let found = PathState::read(&facts, request).expect("known");
+            let found = facts.read::<PathState>(request).expect("known");
             assert_eq!(found.real, Some(node.at(real).display().to_string()), "{}", shell.name);
             assert_eq!(found.content.as_deref(), content, "{}", shell.name);
         }

@@ -29,7 +29,7 @@ fn names_of_every_form_are_told_apart() {
             names.iter().map(|name| request_path(&at(root.path(), name), ContentDetail::Differing(&wanted))).collect();
         let facts = shell.ask(&requests);
         for (name, request) in names.iter().zip(&requests) {
-            let found = PathState::read(&facts, request).expect(name);
+            let found = facts.read::<PathState>(request).expect(name);
             assert_eq!(found.kind, PathType::File, "{} {name}", shell.name);
             assert_eq!(found.sha256, Some(sha256(name.as_bytes())), "{} {name}", shell.name);
             assert_eq!(found.content.as_deref(), Some(name.as_bytes()), "{} {name}", shell.name);
@@ -87,7 +87,7 @@ fn types_modes_and_targets_are_seen() {
             .collect();
         let facts = shell.ask(&requests);
         let found: Vec<PathState> =
-            requests.iter().map(|asked| PathState::read(&facts, asked).expect("known")).collect();
+            requests.iter().map(|asked| facts.read::<PathState>(asked).expect("known")).collect();
         let types: Vec<String> = found.iter().map(|found| found.kind.noun()).collect();
         let want = "a file|a directory|a symlink|a symlink|a symlink|a symlink|a socket|nothing|nothing|nothing";
         assert_eq!(types.join("|"), want, "{}", shell.name);
@@ -119,7 +119,7 @@ fn a_refused_option_is_unknown_and_never_a_missing_file() {
         ] {
             let output = shell.run(&format!("{fault}\n{}", fact::build_request_script(&asked)), &[]);
             let facts = fact::parse_facts(&asked, &output.stdout);
-            let said = PathState::read(&facts, &asked[0]).expect_err(fault);
+            let said = facts.read::<PathState>(&asked[0]).expect_err(fault);
             assert!(said.contains(words), "{} {fault}: {said}", shell.name);
         }
     }
@@ -266,7 +266,7 @@ fn three_hundred_files_need_a_handful_of_processes() {
         // The batch discards the messages of its tools, so a message here would come from a call for a single file.
         assert_eq!(String::from_utf8_lossy(&silenced.stderr), "", "{}", shell.name);
         let facts = fact::parse_facts(&requests, &silenced.stdout);
-        assert!(requests.iter().all(|asked| PathState::read(&facts, asked).is_ok_and(|found| found.content.is_none())));
+        assert!(requests.iter().all(|asked| facts.read::<PathState>(asked).is_ok_and(|found| found.content.is_none())));
     }
 }
 

@@ -2,6 +2,7 @@
 
 use super::program_checks::insert_program_checks;
 use super::shell_programs::list_programs;
+use crate::resource::commands::in_force::InForceFact;
 use crate::resource::{FactRequest, Facts};
 use suil_base::core::{Place, PlainValue, Problem, shell, source_text::trim_single_line};
 
@@ -62,7 +63,7 @@ impl DeclaredFact {
                 format!("trap {} EXIT; {lines}", shell::quote(&search))
             }
         };
-        FactRequest::new("in_force", [script.as_str()])
+        InForceFact::request(&script)
     }
 
     /// The value on a node that has neither the file nor the program.
@@ -79,8 +80,7 @@ impl DeclaredFact {
             place: self.place,
             ..Problem::new(format!("the fact `{}` cannot be read", self.name)).note(why)
         };
-        let fields = facts.known_fields(&self.request()).map_err(refuse)?;
-        let [status, stderr] = ["status", "stderr"].map(|name| fields.text(name).unwrap_or_default());
+        let InForceFact { status, stdout, stderr } = facts.read(&self.request()).map_err(refuse)?;
         let is_output = matches!(self.reading, FactReading::Output { .. });
         match (&self.reading, status.as_str()) {
             (FactReading::Exists(_), "0" | MISSING) => return Ok((status == "0").into()),
@@ -100,7 +100,7 @@ impl DeclaredFact {
             }
             _ => return Err(refuse(stderr.trim().to_owned())),
         }
-        match fields.bytes("stdout").unwrap_or_default() {
+        match stdout.as_slice() {
             bytes if bytes.len() > LONGEST => Err(refuse("it is longer than 1 MiB".to_owned())),
             bytes => {
                 match std::str::from_utf8(bytes) {

@@ -1,40 +1,46 @@
 //! The form of resources that are written in the data, as `KIND NAME: {ATTRIBUTES}`.
 
 use super::Module;
+use crate::resource::AttributeDefault::{Behaviour, Required, Value};
 use crate::resource::AttributeType::{Any, Code, Flag, Nested, Text};
 use crate::resource::build_resource::{NEEDS, SHARED};
-use crate::resource::{Attribute, KINDS, find_kind};
+use crate::resource::{Attribute, Attributes, ContentSource, FilePermissions, KINDS, Ownership, find_kind};
 use std::sync::Arc;
 use suil_base::data::{YamlEntry, YamlKind, YamlValue};
 
 pub(super) use super::interpreter::IMPORTED_MODULE as VARS_KEY;
 
 const TREE: &[Attribute] = &[
-    Text.named("source", "the name of a folder in `files/`").required(),
-    Attribute::OWNER,
-    Attribute::GROUP,
+    Attribute { default: Required, ..Attribute::new("source", Text, "the name of a folder in `files/`") },
+    Ownership::TABLE[0],
+    Ownership::TABLE[1],
     Attribute {
         meaning: "the permissions of the files in octal; folders and scripts also become executable",
-        ..Attribute::FILE_MODE
+        ..FilePermissions::TABLE[0]
     },
-    Flag.named("only", "`yes` deletes everything else in the folder").defaults_to("no"),
+    Attribute { default: Value("no"), ..Attribute::new("only", Flag, "`yes` deletes everything else in the folder") },
     NEEDS,
 ];
-const CONTENT: &[Attribute] = &[
-    Attribute::SOURCE,
-    Attribute::TEMPLATE,
-    Any.named(VARS_KEY, "a mapping of variables for `template`, in addition to the top-level `vars`"),
-    Text.named("dialect", "`ansible` renders `template` as Ansible does, with its filters and facts")
-        .one_of(&["suil", "ansible"]),
+const TEMPLATE_OPTIONS: &[Attribute] = &[
+    Attribute::new(VARS_KEY, Any, "a mapping of variables for `template`, in addition to the top-level `vars`"),
+    Attribute {
+        choices: &["suil", "ansible"],
+        default: Value("suil"),
+        ..Attribute::new("dialect", Text, "`ansible` renders `template` as Ansible does, with its filters and facts")
+    },
 ];
 const PLAIN_PASSWORD: Attribute =
-    Text.named("plain_password", "the password itself, which suil hashes; write it as a secret");
-pub(super) const NAME: Attribute =
-    Text.named("name", "replaces the name in the key, for example with a `!TEXT`").if_omitted("the name in the key");
+    Attribute::new("plain_password", Text, "the password itself, which suil hashes; write it as a secret");
+pub(super) const NAME: Attribute = Attribute {
+    default: Behaviour("the name in the key"),
+    ..Attribute::new("name", Text, "replaces the name in the key, for example with a `!TEXT`")
+};
 
 /// The module `resources` turns it into further resources, so the kind `package` never sees it.
-pub(super) const PIN: Attribute =
-    Flag.named("pin", "`yes` makes apt or dnf keep `version` during upgrades between two runs").defaults_to("no");
+pub(super) const PIN: Attribute = Attribute {
+    default: Value("no"),
+    ..Attribute::new("pin", Flag, "`yes` makes apt or dnf keep `version` during upgrades between two runs")
+};
 
 pub(super) fn list_data_kinds() -> impl Iterator<Item = &'static str> {
     KINDS.iter().copied().chain(["tree"])
@@ -49,7 +55,8 @@ pub(super) fn split_key(key: &str) -> (&str, &str) {
 pub(super) fn list_attributes(kind_name: &str) -> Vec<Attribute> {
     let mut attributes = match find_kind(kind_name) {
         Some(kind) if kind.has_content() => {
-            let lacking = CONTENT.iter().filter(|attribute| kind.attribute_names().all(|name| name != attribute.name));
+            let content = ContentSource::TABLE.iter().chain(TEMPLATE_OPTIONS);
+            let lacking = content.filter(|attribute| kind.attribute_names().all(|name| name != attribute.name));
             kind.attributes.iter().chain(lacking).chain(SHARED).copied().collect()
         }
         Some(kind) => [kind.attributes, SHARED].concat(),

@@ -20,7 +20,7 @@ use crate::module::{
     DeclaredFact, DerivedTexts, Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret,
     compare_facts,
 };
-use crate::resource::files::path::PATH_FACT;
+use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::node_memory::{NodeMakeup, PendingTrigger};
 use crate::resource::node_text::redact::MADE_FROM_SECRET;
 use crate::resource::revocations::find_file_revocations;
@@ -620,8 +620,8 @@ pub fn build_module_facts(
     let mut files = PlainValue::map();
     for resource in resources.iter().filter(|one| is_reported_file(one.as_ref())) {
         for request in resource.requests().iter().filter(|r| r.kind == PATH_FACT && is_about(r, &**resource)) {
-            if let Some(FactAnswer::Known(fields)) = facts.get(request) {
-                files.set(resource.name(), PlainValue::from(fields.text("sha256").map(PlainValue::from)));
+            if let Ok(PathDigest { sha256, .. }) = facts.read(request) {
+                files.set(resource.name(), sha256);
             }
         }
     }

@@ -1,6 +1,7 @@
 //! Finds the changes of a plan that take back the work of a role which stays with Ansible.
 
 use super::{Facts, NodePlan};
+use crate::resource::files::path::PathState;
 use crate::resource::{self, PathClaim, Resource};
 use std::sync::Arc;
 use suil_base::core::Place;
@@ -133,9 +134,8 @@ fn can_share_file(own: &dyn Resource, theirs: &dyn Resource, facts: &Facts) -> b
     };
 
     // Ansible runs before and after the plan.
-    let mut answers = file.requests().into_iter().filter_map(|request| facts.known_fields(&request).ok());
-    let present = answers.find_map(|fields| fields.bytes("content")).unwrap_or_default();
-    let edited = their_edit.rewrite(present).and_then(|before| own_edit.rewrite(&before));
+    let present = file.requests().iter().find_map(|request| facts.read::<PathState>(request).ok()?.content);
+    let edited = their_edit.rewrite(&present.unwrap_or_default()).and_then(|before| own_edit.rewrite(&before));
     edited.is_ok_and(|content| keeps_their_edit(&content))
 }
 

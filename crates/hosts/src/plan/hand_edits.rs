@@ -2,7 +2,7 @@
 
 use super::undo::JournalListing;
 use super::{DesiredState, NodePlan};
-use crate::resource::files::path::PATH_FACT;
+use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::files::shared_content::request_digest;
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
 use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile, ResourceId};
@@ -78,7 +78,7 @@ fn is_edited(path: &str, memory: &NodeMemory, facts: &Facts) -> bool {
     let requests = facts.answers.range(FactRequest::new(PATH_FACT, [path])..).map(|(request, _)| request);
     let mut requests =
         requests.take_while(|one| one.kind == PATH_FACT && one.args.first().is_some_and(|own| own == path));
-    let found = requests.find_map(|request| facts.known_fields(request).ok()?.text("sha256"));
+    let found = requests.find_map(|request| PathDigest::find(facts, request));
 
     found
         .is_some_and(|sha256| notes.iter().rev().take(kept).all(|note| note.has_content(&sha256, facts) == Some(false)))

@@ -229,7 +229,7 @@ impl<'a> TriggerSearch<'a> {
 
     fn is_in_folder_of_new_package(&self, path: &str) -> bool {
         let folder = parent_folder(path);
-        let state = PathState::read(self.facts, &request_path(folder, ContentDetail::Nothing));
+        let state = self.facts.read::<PathState>(&request_path(folder, ContentDetail::Nothing));
 
         folder.starts_with("/etc/")
             && state.is_ok_and(|state| state.kind == PathType::Missing)

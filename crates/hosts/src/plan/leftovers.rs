@@ -23,10 +23,12 @@ pub use service_settings::ServiceJobs;
 
 use super::declared_resources::DeclaredResources;
 use super::module_input::ModuleInput;
+use crate::resource::TestFact;
+use crate::resource::accounts::owned_data::OwnedDataFact;
 use crate::resource::files::directory;
 use crate::resource::files::file_access::is_firewall_file;
+use crate::resource::files::path::PathDigest;
 use crate::resource::files::{
-    folder_content::PathList,
     path::is_below,
     shared_content::{list_own_digests, request_digest},
 };
@@ -250,12 +252,13 @@ impl Leftovers {
 
             leftover.is_covered |= self.declared.overwrites(removal, facts);
             let name = removal.name();
-            let read = |request: FactRequest, field: &str| facts.known_fields(&request).ok()?.text(field);
             let is_full = || {
-                read(request_other_content(name, &paths), "status").as_deref() != Some("0")
+                !TestFact::is_passed(facts, &request_other_content(name, &paths))
                     || staying.iter().any(|path| is_below(path, name))
             };
-            let is_own = || read(request_digest(name), "sha256").is_some_and(|now| leftover.own_digests.contains(&now));
+            let is_own = || {
+                PathDigest::find(facts, &request_digest(name)).is_some_and(|now| leftover.own_digests.contains(&now))
+            };
             let reason = match leftover.guard {
                 RemovalGuard::Refusal(reason) if is_refused(removal, facts, &self.declared) => reason,
                 RemovalGuard::Entries if is_full() => "not empty",
@@ -273,9 +276,11 @@ impl Leftovers {
         let removed = self.removed_paths();
         for leftover in self.found.iter_mut().filter(|leftover| leftover.kept.is_none()) {
             let Some(request) = leftover.removal.request_owned_data() else { continue };
-            let stays = |owned: PathList| owned.paths.iter().any(|path| !removed.contains(&format!("/{path}")));
-            leftover.kept = match facts.known_fields(&request).and_then(PathList::read) {
-                Ok(owned) => stays(owned).then_some("it still owns files"),
+            leftover.kept = match facts.read::<OwnedDataFact>(&request) {
+                Ok(owned) => owned
+                    .list_paths()
+                    .any(|path| !removed.iter().any(|removed| removed == path))
+                    .then_some("it still owns files"),
                 Err(_) => Some("the node needs find and awk to look for its data"),
             };
         }
@@ -416,7 +421,7 @@ fn request_other_content(folder: &str, removed: &[String]) -> FactRequest {
          if [ -e \"$e\" ] || [ -L \"$e\" ]; then exit 1; fi; done",
         shell::quote(folder)
     );
-    FactRequest::new("test", [script.as_str()])
+    TestFact::request(&script)
 }
 
 /// True if a removal cannot be planned, whatever the run does with the resources in the data.

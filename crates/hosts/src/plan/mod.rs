@@ -52,6 +52,7 @@ pub use crate::resource::{
     Revocation, SavedLayerPlan, ScriptTurn, ServiceGuard, ServiceReadiness, ServiceStep, TriggerAction, Undo,
     UndoLimit, UserAttributes, find_user_attributes, is_access_unit, node_memory, removal, secret_content, to_user_id,
 };
+pub use crate::resource::{Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
 pub use environment_rollout::EnvironmentRollout;

@@ -50,49 +50,13 @@ pub enum AttributeDefault {
     RequiredWhen(&'static str),
 }
 
-impl AttributeType {
-    /// # Panics
-    /// The meaning is empty. In a constant, that is a compile error.
-    pub const fn named(self, name: &'static str, meaning: &'static str) -> Attribute {
-        assert!(!meaning.is_empty(), "an attribute needs a meaning");
-        Attribute {
-            name,
-            kind: self,
-            meaning,
-            choices: &[],
-            default: AttributeDefault::Nothing,
-            is_for_stock_modules: false,
-            is_in_id: false,
-        }
-    }
-}
-
-/// The attributes that several kinds have.
 impl Attribute {
-    pub const CONTENT: Attribute = Text.named("content", "the file's text");
-    pub const SOURCE: Attribute = Text.named("source", "the name of a file in `files/` to use as the content");
-    pub const TEMPLATE: Attribute =
-        Text.named("template", "the name of a Jinja template in `templates/` to render as the content");
-    pub const OWNER: Attribute =
-        Text.named("owner", "the owning user, as a name or number").if_omitted("unchanged, or `root` if new");
-    pub const GROUP: Attribute =
-        Text.named("group", "the owning group, as a name or number").if_omitted("unchanged, or `root` if new");
-    pub const FILE_MODE: Attribute =
-        Text.named("mode", "the permissions in octal, such as `0640`").if_omitted("unchanged, or `0644` if new");
-    pub const VALIDATE: Attribute =
-        Code.named("validate", "a command that checks the new file before it is installed, with `%s` for its path");
-    pub const CREATE: Attribute = Flag.named("create", "`yes` creates the file if it is missing").defaults_to("no");
-    pub const COMMENT_SIGN: Attribute =
-        Text.named("comment", "the sign that begins a comment in the file").defaults_to("\"#\"");
-    pub const PROBED_PORT: Attribute = Number.named("port", "a TCP port that a program must listen on");
-    pub const PROBED_PATH: Attribute = Text.named("path", "a path that must exist");
-
-    pub const fn ensure(meaning: &'static str) -> Attribute {
-        Text.named("ensure", meaning).one_of(&["present", "absent"])
+    /// Describes an attribute that no kind reads, because suil resolves it before it builds the resource.
+    pub const fn new(name: &'static str, kind: AttributeType, meaning: &'static str) -> Attribute {
+        let default = AttributeDefault::Nothing;
+        Attribute { name, kind, meaning, choices: &[], default, is_for_stock_modules: false, is_in_id: false }
     }
-}
 
-impl Attribute {
     pub const fn count(tables: &[&[Attribute]]) -> usize {
         match tables {
             [] => 0,
@@ -109,48 +73,6 @@ impl Attribute {
             (rest, start) = (others, start + table.len());
         }
         joined
-    }
-
-    #[must_use]
-    pub const fn in_id(self) -> Attribute {
-        Attribute { is_in_id: true, ..self }
-    }
-
-    /// The first choice is the default.
-    #[must_use]
-    pub const fn one_of(self, choices: &'static [&'static str]) -> Attribute {
-        Attribute { choices, default: AttributeDefault::Value(choices[0]), ..self }
-    }
-
-    /// Sets the choices for the items of a list.
-    #[must_use]
-    pub const fn some_of(self, choices: &'static [&'static str]) -> Attribute {
-        Attribute { choices, ..self }
-    }
-
-    #[must_use]
-    pub const fn defaults_to(self, yaml: &'static str) -> Attribute {
-        Attribute { default: AttributeDefault::Value(yaml), ..self }
-    }
-
-    #[must_use]
-    pub const fn if_omitted(self, behaviour: &'static str) -> Attribute {
-        Attribute { default: AttributeDefault::Behaviour(behaviour), ..self }
-    }
-
-    #[must_use]
-    pub const fn required(self) -> Attribute {
-        Attribute { default: AttributeDefault::Required, ..self }
-    }
-
-    #[must_use]
-    pub const fn required_when(self, condition: &'static str) -> Attribute {
-        Attribute { default: AttributeDefault::RequiredWhen(condition), ..self }
-    }
-
-    #[must_use]
-    pub const fn for_stock_modules(self) -> Attribute {
-        Attribute { is_for_stock_modules: true, ..self }
     }
 
     /// The accepted values in a few words, such as "`tcp` or `udp`".

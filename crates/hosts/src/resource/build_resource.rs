@@ -1,17 +1,15 @@
 //! Builds a resource from its kind, name and attributes.
 
-use super::attributes::{ResourceAttributes, add_suggestion};
+use super::attributes::{ResourceAttributes, SharedAttributes, add_suggestion};
 use super::kinds::{KINDS, find_kind};
-use super::{Attribute, AttributeType, FileContent, Resource, ResourceDeclaration, SecretParts};
+use super::{Attribute, Attributes, FileContent, Resource, ResourceDeclaration, SecretParts};
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem};
 
 /// Attributes of every kind.
-pub const SHARED: &[Attribute] =
-    &[NEEDS, AttributeType::Text.named("final", "the reason why an undo must not take this change back")];
+pub const SHARED: &[Attribute] = SharedAttributes::TABLE;
 
-pub const NEEDS: Attribute =
-    AttributeType::Ids.named("needs", "resources to apply before this one, such as `package nginx`");
+pub const NEEDS: Attribute = SHARED[0];
 
 /// Builds a resource. `content` was read by the module from `content`, `source` or `template`; if it is given, these
 /// attributes are ignored. Other resources (`needs`, `restart_on`, …) are lists of ids.
@@ -46,11 +44,6 @@ pub fn build_resource(
             .about_attribute(unknown)
             .expected(format!("expected one of {}", known.join(", ")));
         return Err(add_suggestion(problem, unknown, &known));
-    }
-    if attributes.line("final")?.is_some_and(|why| why.trim().is_empty()) {
-        return Err(attributes
-            .attribute_problem("final", "is empty")
-            .expected("expected the reason why it cannot be undone"));
     }
     (kind.build)(&attributes)
 }

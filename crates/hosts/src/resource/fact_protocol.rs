@@ -15,7 +15,6 @@ use super::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;
 use std::fmt::Write;
-use suil_base::core::digest::from_hex;
 use suil_base::core::shell;
 
 /// The largest number of requests in one call: their paths must fit into the kernel's limit for arguments.
@@ -88,30 +87,12 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
                 super::files::path::parse_path_answer(fields)
             }
             Some(FactAnswer::Known(fields)) if let Err(fault) = (request.check)(&fields) => FactAnswer::Unknown(fault),
-            Some(answer) => check_fields(request.kind, answer),
+            Some(answer) => answer,
             None => FactAnswer::Unknown(describe_missing_answer(request, &noise)),
         };
         facts.insert(request.clone(), answer);
     }
     facts
-}
-
-/// Refuses an answer that lacks a field, which would otherwise read as "no".
-fn check_fields(kind: &str, answer: FactAnswer) -> FactAnswer {
-    let FactAnswer::Known(fields) = &answer else { return answer };
-    let Some((_, forms)) = super::kinds::TABLE.iter().flat_map(|own| own.facts).find(|(name, _)| *name == kind) else {
-        return answer;
-    };
-    let is_missing = |word: &&str| match word.split_once('=') {
-        Some((name, value)) => fields.bytes(name) != Some(value.as_bytes()),
-        None => fields.bytes(word).is_none(),
-    };
-    let missing = forms.iter().map(|form| form.split(' ').filter(is_missing).collect::<Vec<_>>());
-    // The form that the answer has chosen comes first.
-    match missing.min_by_key(|words| (words.iter().any(|word| word.contains('=')), words.len())) {
-        Some(words) if !words.is_empty() => FactAnswer::Unknown(format!("the answer lacks `{}`", words.join("`, `"))),
-        _ => answer,
-    }
 }
 
 /// Removes the records of `suil_answer` from the output of a script, and returns those that are whole.
@@ -232,7 +213,7 @@ fn parse_field(fields: &mut FactFields, token: &[u8]) -> Result<(), String> {
     let value = match form {
         b'=' => value.to_vec(),
         b':' => base64::engine::general_purpose::STANDARD.decode(squeezed()).map_err(|_| garbled())?,
-        _ => from_hex(&squeezed()).ok_or_else(garbled)?,
+        _ => hex::decode(squeezed()).map_err(|_| garbled())?,
     };
     fields.set(name, value);
     Ok(())
@@ -259,6 +240,7 @@ fn add_answer(answers: &mut BTreeMap<usize, FactAnswer>, id: usize, answer: Fact
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::resource::TestFact;
 
     fn ask(kind: &'static str, name: &str) -> FactRequest {
         FactRequest::new(kind, [name])
@@ -307,10 +289,10 @@ mod tests {
 
     #[test]
     fn an_answer_without_one_of_its_fields_is_unknown() {
-        let read = |output: &[u8]| parse_facts(&[ask("group", "g")], output).known_fields(&ask("group", "g")).map(drop);
-        assert_eq!(read(b">0\0state=absent\0.\0"), Ok(()));
-        assert_eq!(read(b">0\0state=present\0source=files\0gid=7\0members=\0.\0"), Ok(()));
-        assert_eq!(read(b">0\0state=present\0source=files\0.\0"), Err("the answer lacks `gid`, `members`".to_owned()));
+        let request = TestFact::request("true");
+        let read = |output: &[u8]| parse_facts(std::slice::from_ref(&request), output).known_fields(&request).map(drop);
+        assert_eq!(read(b">0\0status=0\0said=\0unsure=no\0.\0"), Ok(()));
+        assert_eq!(read(b">0\0said=\0.\0"), Err("the answer lacks `status`, `unsure`".to_owned()));
     }
 
     #[test]

@@ -20,7 +20,6 @@ mod effects;
 pub mod fact;
 mod fact_fields;
 mod fact_protocol;
-mod fact_simulation;
 pub mod fetch;
 mod file_content;
 pub mod files;
@@ -51,7 +50,7 @@ pub mod yaml_wording;
 
 pub use absent_facts::add_absent_facts;
 pub use accounts::authorized_key::parse_public_key;
-pub use accounts::user::{find_user_attributes, to_user_id};
+pub use accounts::user::{find_uid, find_user_attributes, to_user_id};
 pub use accounts::user_attributes::UserAttributes;
 pub use accounts::user_change::to_membership_id;
 pub use action::{ActionCode, FileUpload, OperationAction, ServiceStep};
@@ -70,7 +69,7 @@ pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resour
 pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactRequest, Facts};
 pub use fact_fields::{FactFields, FieldReader, FieldValue, Fields, format_flag, non_empty};
-pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRevision};
+pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRefs, RemoteRevision};
 pub use fetch::web_source::ControlDownload;
 pub use file_content::FileContent;
 pub use files::file::is_reported_file;

@@ -1,14 +1,23 @@
 //! The programs that resources need on a node. The plan names a missing one, so that no run fails half way.
 
-use super::{FactRequest, Facts, Fields, PlannedEffects, Resource};
+use super::{Choice, FactRequest, Facts, Fields, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
 /// The program that writes the node's list.
 pub const LIST_TOOL: &str = "awk";
 
+/// Whether a node has a program. The facts of tests omit it, and then have the program.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
+pub enum ToolState {
+    #[choice(word = "yes")]
+    Installed,
+    #[choice(word = "no")]
+    Missing,
+}
+
 #[derive(Fields)]
 struct ToolFact {
-    found: Option<bool>,
+    found: ToolState,
 }
 
 pub fn request_tool(name: &str) -> FactRequest {
@@ -22,7 +31,7 @@ pub fn request_tools(resource: &dyn Resource) -> impl Iterator<Item = FactReques
 
 /// True if the node has said that it lacks the program. Tests of modules do not ask.
 pub fn lacks_tool(facts: &Facts, name: &str) -> bool {
-    facts.read(&request_tool(name)).is_ok_and(|tool: ToolFact| tool.found == Some(false))
+    facts.read(&request_tool(name)).is_ok_and(|tool: ToolFact| tool.found == ToolState::Missing)
 }
 
 /// Checks the programs of a resource that changes. Returns a note if a package of the plan must bring one.

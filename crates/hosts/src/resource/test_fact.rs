@@ -1,6 +1,6 @@
 //! Runs a line of shell code on a node as a test, while its facts are read.
 
-use super::{FactRequest, Fields};
+use super::{FactRequest, Facts, Fields};
 
 pub const TEST: &str = "test";
 
@@ -21,5 +21,10 @@ impl TestFact {
 
     pub fn has_passed(&self) -> bool {
         self.status == "0"
+    }
+
+    /// False also if the answer is unknown.
+    pub fn is_passed(facts: &Facts, request: &FactRequest) -> bool {
+        facts.read(request).is_ok_and(|test: TestFact| test.has_passed())
     }
 }

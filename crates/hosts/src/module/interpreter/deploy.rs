@@ -4,9 +4,9 @@ use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkBuiltinBody, StarlarkCallContext};
 use super::call::ModuleContext;
 use super::value_conversion::{to_plain_value, type_name};
-use crate::resource::commands::command_settings::{ATTRIBUTES, CommandSettings};
+use crate::resource::commands::command_settings::CommandSettings;
 use crate::resource::{
-    OperationAction, OperationVerb, ResourceAttributes, ResourceChange, ResourceDiff, saved_layer_plan,
+    Attributes, OperationAction, OperationVerb, ResourceAttributes, ResourceChange, ResourceDiff, saved_layer_plan,
 };
 use starlark::environment::GlobalsBuilder;
 use starlark::values::Value;
@@ -89,7 +89,7 @@ fn queue_script<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'
 /// Takes `user`, `environment`, `timeout`, `retries` and `delay`.
 fn take_settings(args: &mut StarlarkArguments, title: &str) -> Result<CommandSettings, Problem> {
     let mut values = PlainValue::map();
-    for key in ATTRIBUTES {
+    for key in CommandSettings::TABLE.iter().map(|attribute| attribute.name) {
         if let Some(value) = args.take(key) {
             let value = to_plain_value(value).map_err(|found| args.problem(format_args!("`{key}` is {found}")))?;
             values.set(key, value);

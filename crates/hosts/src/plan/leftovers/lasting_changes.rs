@@ -11,6 +11,7 @@ use crate::resource::kinds::is_machine_setting;
 use crate::resource::node_memory::FileBeforeEdit;
 use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
 use crate::resource::services::service::{self, UnitState};
+use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -171,7 +172,7 @@ impl Leftovers {
     /// `None` if the file is missing, or if the data or `--prune` decides about all of it.
     fn read_staying_file(&self, path: &str, facts: &Facts) -> Option<PathState> {
         let is_pruned = self.found.iter().any(|one| one.is_prunable() && one.id.name() == path);
-        let file = PathState::read(facts, &request_path(path, ContentDetail::Content)).ok()?;
+        let file = facts.read::<PathState>(&request_path(path, ContentDetail::Content)).ok()?;
 
         (!is_pruned && !self.declared.has_whole_path(path) && *file.follow_links().0 == PathType::File).then_some(file)
     }
@@ -243,7 +244,7 @@ impl Leftovers {
             return;
         }
 
-        let reason = match service::build_with_state(unit, "masked", false) {
+        let reason = match build_service(unit, ServiceStates { masked: Some(false), ..ServiceStates::default() }) {
             _ if !is_own => "suil has no record of masking it",
             _ if is_access_unit(unit) => RISKY,
             Ok(removal) if self.takes_changes_back => return self.add(removal, (RemovalTurn::Units, 0), TAKEN_BACK),

@@ -7,6 +7,7 @@ use crate::resource::accounts::group::{MEMBER, has_member};
 use crate::resource::files::file_access;
 use crate::resource::node_memory::{MEMBERSHIP, ManagedList, ManagedOrigin, NodeMemory};
 use crate::resource::{Facts, PlannedEffects, RemovalTurn, Resource, ResourceId, build_resource, to_membership_id};
+use crate::resource::{find_uid, find_user_attributes};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
@@ -28,14 +29,13 @@ struct DeclaredAccounts<'a>(BTreeMap<ResourceId, &'a Arc<dyn Resource>>);
 impl DeclaredAccounts<'_> {
     /// True if a declaration wants the membership, or takes it away by itself.
     fn decide(&self, entry: &ResourceId, user: &str, group: &str) -> bool {
-        let of_user = self.0.get(&ResourceId::new("user", user)).map(|resource| resource.wanted());
+        let of_user =
+            self.0.get(&ResourceId::new("user", user)).and_then(|resource| find_user_attributes(&***resource));
         let of_group = self.0.get(&ResourceId::new("group", group));
-        let groups = of_user.as_ref().and_then(|wanted| wanted.get("groups")?.as_list());
+        let groups = of_user.and_then(|attributes| attributes.groups.as_ref());
 
-        let is_removed = |wanted: &PlainValue| wanted.get("ensure").and_then(PlainValue::as_str) == Some("absent");
-        let is_listed = |groups: &[PlainValue]| groups.contains(&PlainValue::from(group));
-        of_user.as_ref().is_some_and(is_removed)
-            || groups.is_some_and(|groups| entry.kind() == MEMBERSHIP || is_listed(groups))
+        of_user.is_some_and(|attributes| attributes.ensure.is_absent())
+            || groups.is_some_and(|groups| entry.kind() == MEMBERSHIP || groups.iter().any(|listed| listed == group))
             || of_group.is_some_and(|declared| !declared.is_wanted() || has_member(&***declared, user).is_some())
     }
 }
@@ -130,6 +130,5 @@ impl Leftovers {
 }
 
 fn is_system_account(user: &dyn Resource, facts: &Facts) -> bool {
-    let uid = user.requests().iter().find_map(|request| facts.known_fields(request).ok()?.text("uid")?.parse().ok());
-    uid.is_some_and(|uid: u32| uid < FIRST_UID_OF_PERSONS)
+    find_uid(user, facts).is_some_and(|uid| uid < FIRST_UID_OF_PERSONS)
 }

@@ -10,7 +10,8 @@ use crate::resource::packages::leaving_packages::{LeavingPackages, PackageUsers}
 use crate::resource::packages::package_contents::PackageContents;
 use crate::resource::packages::package_graph::PackageGraph;
 use crate::resource::packages::{package::to_package_id, pruned_package::add_companions, restored_file::RestoredFile};
-use crate::resource::services::service::{build_with_state, find_real_unit, to_service_id};
+use crate::resource::services::service::{ServiceStates, build_service};
+use crate::resource::services::service::{find_real_unit, to_service_id};
 use crate::resource::{
     AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, sort_resources,
 };
@@ -208,7 +209,10 @@ impl<'a> PackageSurvey<'a> {
             }
 
             // A name that suil cannot handle is left to the scripts of the package.
-            let Ok(removal) = build_with_state(unit, "running", false) else { continue };
+            let Ok(removal) = build_service(unit, ServiceStates { running: Some(false), ..ServiceStates::default() })
+            else {
+                continue;
+            };
             self.leftovers.add(removal, (RemovalTurn::Services, 0), "came with its package, stopped by --prune");
         }
     }

@@ -1,6 +1,7 @@
 //! The lines at the end of a plan about the things that are not in the data.
 
 use super::{Leftover, Leftovers, exists};
+use crate::resource::TestFact;
 use crate::resource::files::reverted_edit::format_entry;
 use crate::resource::node_memory::ManagedOrigin;
 use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, removal::build_removal};
@@ -37,12 +38,11 @@ impl Leftover {
 
         let line = shell::quote(&format!("unit\t{}\t", self.id.footprint().units.first()?));
         let script = format!("installation_place; grep -qsF {line} \"$installation_file\"");
-        Some(FactRequest::new("test", [script.as_str()]))
+        Some(TestFact::request(&script))
     }
 
     fn to_report(&self, facts: &Facts) -> LeftoverReport {
-        let answer = self.request_installation().and_then(|request| facts.known_fields(&request).ok()?.text("status"));
-        if answer.as_deref() == Some("0") {
+        if self.request_installation().is_some_and(|request| TestFact::is_passed(facts, &request)) {
             let reversal = Some(format_entry(&self.id, &["running", "enabled"].map(|name| (name, "no".to_owned()))));
             return LeftoverReport {
                 reversal,

@@ -3,6 +3,7 @@
 use super::{Leftover, Leftovers};
 use crate::resource::node_memory::ManagedList;
 use crate::resource::services::service::{self, BOOT_ENTRY, REVIVAL_ENTRY, UnitState};
+use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::services::unit;
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, is_access_unit};
 use std::collections::BTreeSet;
@@ -53,7 +54,8 @@ impl Leftovers {
                 self.forgotten.push(entry);
             } else if !is_removed
                 && !stays
-                && let Ok(removal) = service::build_with_state(unit, "enabled", false)
+                && let Ok(removal) =
+                    build_service(unit, ServiceStates { enabled: Some(false), ..ServiceStates::default() })
             {
                 let leftover = Leftover::new(entry, removal, (RemovalTurn::Services, usize::MAX));
                 self.found.push(Leftover { fate: Some("by suil, disabled by --prune"), ..leftover });

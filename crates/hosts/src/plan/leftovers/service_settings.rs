@@ -2,6 +2,7 @@
 //! they stay together with what they may need. Half of a job would only fail at the service's next start.
 
 use super::{Leftover, Leftovers, exists};
+use crate::resource::TestFact;
 use crate::resource::files::path::parent_folder;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
 use crate::resource::originals::list_replaced_files;
@@ -70,7 +71,7 @@ impl Leftover {
              [ ! -f \"$o\" ] || [ -e \"$d/${{o##*/}}\" ] || exit 0; done; exit 1",
             shell::quote(folder)
         );
-        Some(FactRequest::new("test", [script.as_str()]))
+        Some(TestFact::request(&script))
     }
 
     /// Asks whether one of these files names the path or account.
@@ -81,7 +82,7 @@ impl Leftover {
         }
 
         let script = format!("grep -qswF -e {} {quoted_files}", shell::quote(self.removal.name()));
-        Some(FactRequest::new("test", [script.as_str()]))
+        Some(TestFact::request(&script))
     }
 }
 
@@ -193,9 +194,7 @@ impl Leftovers {
         let is_overwritten = |path: &str| list_replaced_files(&memory.managed).any(|replaced| replaced == path);
 
         let has_removed_neighbour = |leftover: &Leftover| {
-            let answer =
-                leftover.request_removed_neighbour().and_then(|one| facts.known_fields(&one).ok()?.text("status"));
-            answer.as_deref() == Some("0")
+            leftover.request_removed_neighbour().is_some_and(|request| TestFact::is_passed(facts, &request))
         };
 
         let mut has_settings = false;
@@ -248,8 +247,8 @@ impl Leftovers {
         for leftover in &mut self.found {
             let Some(request) = leftover.request_mention(&files) else { continue };
 
-            match facts.known_fields(&request).map(|fields| fields.text("status")) {
-                Ok(status) if status.as_deref() != Some("0") => {}
+            match facts.read::<TestFact>(&request) {
+                Ok(test) if !test.has_passed() => {}
                 Ok(_) => leftover.kept = Some("the settings of a service that stays name it"),
                 Err(_) => leftover.kept = Some("the settings of a service that stays may name it"),
             }

@@ -46,15 +46,13 @@ impl StayingData {
     pub fn report(&self, facts: &Facts) -> Option<LeftoverReport> {
         match self {
             StayingData::Folder(path) => {
-                let found = PathState::read(facts, &request_path(path, ContentDetail::Nothing)).ok()?;
+                let found = facts.read::<PathState>(&request_path(path, ContentDetail::Nothing)).ok()?;
                 (found.kind == PathType::Directory)
                     .then(|| LeftoverReport::staying(&ResourceId::new("directory", path), REASON))
             }
             StayingData::Database(id, requests) => {
-                let mut answers = requests.iter().filter_map(|request| facts.known_fields(request).ok());
-                answers
-                    .any(|fields| fields.bytes("state") == Some(b"present"))
-                    .then(|| LeftoverReport::staying(id, REASON))
+                let is_found = requests.iter().any(|request| database::is_database_found(facts, request));
+                is_found.then(|| LeftoverReport::staying(id, REASON))
             }
         }
     }

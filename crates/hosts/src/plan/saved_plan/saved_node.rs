@@ -5,6 +5,7 @@ use crate::catalogue::NodeEntry;
 use crate::plan::{
     CollectedFacts, DesiredState, ForceReason, ModuleHistory, NodePlan, Operation, desired_state::ModuleState,
 };
+use crate::resource::files::path::PathDigest;
 use crate::resource::{FactAnswer, Facts, Resource};
 use serde::Serialize;
 use std::collections::BTreeMap;
@@ -194,7 +195,7 @@ fn find_content_digest(resource: &dyn Resource, facts: &Facts) -> Option<String>
     let requests = resource.requests();
     let own =
         requests.iter().find(|r| r.kind == "path" && r.args.first().is_some_and(|path| path == resource.name()))?;
-    facts.known_fields(own).ok()?.text("sha256")
+    PathDigest::find(facts, own)
 }
 
 /// Empty if nothing is recorded, which is the usual case.

@@ -12,7 +12,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: AuthorizedKeyAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |name| Footprint::without_paths(Reach::Keys(find_key_user(name).to_owned())),
     tools: &[],
     failure: FailedChange::Unchanged,

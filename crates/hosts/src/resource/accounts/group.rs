@@ -14,7 +14,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: GroupAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     tools: &[],
     failure: FailedChange::Partial,

@@ -13,7 +13,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: SudoerAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |name| Footprint::of_path(&format!("/etc/sudoers.d/{name}")),
     tools: &[],
     failure: FailedChange::Unchanged,

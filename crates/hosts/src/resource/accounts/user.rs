@@ -22,7 +22,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: UserAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Accounts),
     tools: &[],
     failure: FailedChange::Partial,
@@ -67,6 +66,12 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 /// `None` for a resource of another kind.
 pub fn find_user_attributes(resource: &dyn Resource) -> Option<&UserAttributes> {
     resource.downcast::<UserResource>().map(|user| &user.attributes)
+}
+
+/// The number that the node has for a `user`.
+pub fn find_uid(user: &dyn Resource, facts: &Facts) -> Option<u32> {
+    let fact: UserFact = facts.read(&user.downcast::<UserResource>()?.request()).ok()?;
+    fact.to_account()?.entry.uid.parse().ok()
 }
 
 pub fn to_user_id(name: &str) -> ResourceId {
@@ -210,8 +215,7 @@ impl UserResource {
 
         // If the node's list does not know who created the path, its existence decides.
         if let Some(condition) = &wanted.not_groups_if {
-            let state = PathState::read(facts, &path::request_path(condition, ContentDetail::Nothing))
-                .map_err(|words| path::unknown_state_problem(self, &words))?;
+            let state: PathState = facts.require(self, &path::request_path(condition, ContentDetail::Nothing))?;
             if state.kind == PathType::Missing || list.has_made_path(condition) {
                 wanted.not_groups.clear();
             }

@@ -17,7 +17,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: CommandAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,
@@ -260,7 +259,7 @@ impl CommandResource {
 
     fn check_guards(&self, facts: &Facts, effects: &PlannedEffects) -> Result<GuardVerdict, String> {
         if let Some(creates) = &self.attributes.creates {
-            let found = PathState::read(facts, &path::request_path(creates, ContentDetail::Nothing))?;
+            let found = facts.read::<PathState>(&path::request_path(creates, ContentDetail::Nothing))?;
             if found.kind != PathType::Missing && !self.is_unfinished(facts) {
                 return Ok(GuardVerdict::Done);
             }

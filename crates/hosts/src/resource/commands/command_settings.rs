@@ -7,9 +7,6 @@ use suil_base::core::shell;
 
 pub use super::command_environment::CommandEnvironment;
 
-/// The attributes that [`CommandSettings::read`] reads.
-pub const ATTRIBUTES: [&str; 5] = ["user", "environment", "timeout", "retries", "delay"];
-
 const MOST_RETRIES: i64 = 1000;
 
 /// How a command runs, besides its text and its folder.
@@ -68,10 +65,6 @@ pub fn read_timeout(given: &GivenAttribute<'_>) -> Result<Duration, Problem> {
 }
 
 impl CommandSettings {
-    pub fn read(from: &ResourceAttributes<'_>) -> Result<CommandSettings, Problem> {
-        Attributes::read(from)
-    }
-
     /// The script in the environment of the settings. It still has to run as their user.
     pub fn add_environment(&self, script: &str) -> String {
         self.environment.format_exports() + script

@@ -14,7 +14,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: HealthCheckAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Paths),
     tools: &[],
     failure: FailedChange::Unchanged,

@@ -14,7 +14,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: InForceAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::without_paths(Reach::Program),
     tools: &[],
     failure: FailedChange::Partial,

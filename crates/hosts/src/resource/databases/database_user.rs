@@ -21,7 +21,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: DatabaseUserAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,

@@ -18,7 +18,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: GrantAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,

@@ -19,7 +19,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: ArchiveAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Unchanged,

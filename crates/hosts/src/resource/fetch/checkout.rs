@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: CheckoutAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Partial,

@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: DownloadAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,

@@ -4,6 +4,7 @@
 use super::release::{find_release_path, find_release_source};
 use crate::common_methods;
 use crate::resource::files::path;
+use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -13,7 +14,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: OldReleasesAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk"],
     failure: FailedChange::Partial,
@@ -86,7 +86,7 @@ impl Resource for OldReleases {
         }
 
         // A broken release keeps serving after its migration, and then an older one is the way back.
-        if new_release.is_some() && is_node_unproven(facts) {
+        if new_release.is_some() && NodeMemory::read(facts).has_unproven_runs() {
             return Ok(Vec::new());
         }
 
@@ -119,17 +119,6 @@ impl Resource for OldReleases {
     fn simulate(&self, facts: &mut Facts) {
         facts.put(&self.request(), &OldReleasesFact::default());
     }
-}
-
-/// The runs whose checks have not passed, from the node's memory.
-#[derive(Fields)]
-struct UnprovenFact {
-    runs: String,
-}
-
-fn is_node_unproven(facts: &Facts) -> bool {
-    let mut requests = facts.answers.keys().filter(|request| request.kind == "unproven");
-    requests.any(|request| facts.read::<UnprovenFact>(request).is_ok_and(|fact| !fact.runs.is_empty()))
 }
 
 impl OldReleases {

@@ -18,7 +18,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: ReleaseAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &["awk", "find", "timeout"],
     failure: FailedChange::Partial,

@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: AclAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     // The file itself belongs to another resource, or to none.
     footprint: |_| Footprint::without_paths(Reach::Paths),
     tools: &["setfacl"],

@@ -19,7 +19,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: DirectoryAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Partial,

@@ -4,12 +4,11 @@ pub use super::access_paths::*;
 
 use super::file::format_attribute_names;
 use super::path::{self, PathAccess, PathState, PathType, format_mode};
-use crate::resource::attributes::ResourceAttributes;
 use crate::resource::{
     AttributeDiff, Facts, Mode, NodeState, OperationAction, Ownership, ResourceChange, ResourceDiff, Undo,
 };
 use std::borrow::Cow;
-use suil_base::core::{PlainValue, Problem, shell};
+use suil_base::core::{PlainValue, shell};
 
 /// The wanted owner, group and mode.
 ///
@@ -40,20 +39,6 @@ impl AccessPart<'_> {
 }
 
 impl DesiredAccess {
-    /// Reads `owner`, `group` and `mode`.
-    ///
-    /// # Errors
-    /// One of the values is invalid.
-    pub fn read(from: &ResourceAttributes<'_>, default_mode: u32, whole: bool) -> Result<DesiredAccess, Problem> {
-        Ok(DesiredAccess {
-            owner: from.account("owner")?,
-            group: from.account("group")?,
-            mode: from.mode("mode")?,
-            default_mode,
-            whole,
-        })
-    }
-
     pub fn new(ownership: Ownership, mode: Option<Mode>, default_mode: u32, whole: bool) -> DesiredAccess {
         let Ownership { owner, group } = ownership;
         DesiredAccess { owner, group, mode: mode.map(|mode| mode.0), default_mode, whole }

@@ -22,7 +22,6 @@ pub(super) const fn declare_edit_kind(
         attributes,
         build,
         join: None,
-        facts: &[],
         footprint: Footprint::of_part,
         tools: &[],
         failure: FailedChange::Unchanged,

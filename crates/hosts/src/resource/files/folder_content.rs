@@ -49,14 +49,6 @@ impl Fields for PathList {
 }
 
 impl PathList {
-    pub fn read(fields: &FactFields) -> Result<PathList, String> {
-        fields
-            .0
-            .contains_key("count")
-            .then(|| PathList::from_fields(fields))
-            .ok_or("the answer has no count".to_owned())
-    }
-
     pub fn build_removal_undo(&self) -> Undo {
         if self.fits_journal { Undo::saves([NodeState::Removals]) } else { Undo::of_removals() }
     }

@@ -14,7 +14,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: LinkAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_path,
     tools: &[],
     failure: FailedChange::Unchanged,

@@ -12,7 +12,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: RebootAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,

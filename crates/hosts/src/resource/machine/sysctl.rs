@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: SysctlAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,

@@ -1,7 +1,7 @@
 //! The run that has last changed a resource or its declaration, and the content that it gave a file.
 
 use super::MemoryEntry;
-use crate::resource::files::path::PATH_FACT;
+use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::{Facts, Resource};
 use suil_base::core::secret_digest::{self, DigestForm, DigestKey};
 use suil_base::core::{Mask, PlainValue, digest};
@@ -129,8 +129,7 @@ impl WantedContent {
             let sha256 = detail.trim_start_matches('=');
 
             if sha256.len() > DIGITS {
-                let found = facts.known_fields(&request).ok().and_then(|fields| fields.bytes("sha256"));
-                let is_in_place = found == Some(sha256.as_bytes());
+                let is_in_place = PathDigest::find(facts, &request).as_deref() == Some(sha256);
                 contents.push(WantedContent { path: path.clone(), sha256: sha256.to_owned(), is_in_place });
             }
         }

@@ -120,6 +120,11 @@ impl NodeMemory {
         self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
     }
 
+    /// True if the node has runs whose checks have not passed.
+    pub fn has_unproven_runs(&self) -> bool {
+        self.unproven_runs.values().any(Result::is_ok)
+    }
+
     /// The runs that were not undone, the newest first.
     pub fn list_lasting_runs(&self) -> impl Iterator<Item = &AppliedRun> {
         self.list_runs().filter(|run| !self.is_undone(run))

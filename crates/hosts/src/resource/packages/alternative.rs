@@ -10,7 +10,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: AlternativeAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &["update-alternatives"],
     failure: FailedChange::Partial,

@@ -17,7 +17,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: PackageAttributes::TABLE,
     build,
     join: Some(join_changes),
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,

@@ -13,7 +13,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: PythonAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "find"],
     failure: FailedChange::Partial,

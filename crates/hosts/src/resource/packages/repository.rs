@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: RepositorySettings::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |name| Footprint { paths: list_repository_paths(name), ..Footprint::NODE },
     tools: &[],
     failure: FailedChange::Restored,

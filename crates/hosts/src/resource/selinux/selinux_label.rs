@@ -13,7 +13,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: LabelAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Partial,

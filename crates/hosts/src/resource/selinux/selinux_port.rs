@@ -11,7 +11,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: PortAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |_| Footprint::NODE,
     tools: &[],
     failure: FailedChange::Unchanged,

@@ -1,6 +1,7 @@
 //! The shared parts of the kinds for SELinux: their facts, and the rules that give a type to a port or a folder.
 
 use super::value_history::ValueHistory;
+use crate::resource::node_tools::ToolState;
 use crate::resource::packages::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
 use crate::resource::*;
 
@@ -73,8 +74,7 @@ pub(super) struct FoundRule {
     pub saved: String,
     /// The type that all rules together give it.
     pub effective: String,
-    #[field(name = "semanage")]
-    has_semanage: bool,
+    semanage: ToolState,
 }
 
 /// A port or a folder that can have a rule.
@@ -120,7 +120,7 @@ impl WantedRule {
     /// The facts after a run.
     pub fn simulate(&self) -> FoundRule {
         let name = self.type_name().to_owned();
-        FoundRule { wanted: name.clone(), saved: name.clone(), effective: name, has_semanage: true }
+        FoundRule { wanted: name.clone(), saved: name.clone(), effective: name, semanage: ToolState::Installed }
     }
 }
 
@@ -180,7 +180,7 @@ pub(super) fn add_tools(
     effects: &PlannedEffects,
 ) -> Result<Vec<ResourceChange>, Problem> {
     let installed = Effect::Package(TOOLS_PACKAGE.to_owned());
-    if found.has_semanage || effects.has(&installed) {
+    if found.semanage == ToolState::Installed || effects.has(&installed) {
         return Ok(vec![change]);
     }
     let Some(tool) = PackageTool::for_family(&facts.family) else {

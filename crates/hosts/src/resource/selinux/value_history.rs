@@ -51,14 +51,8 @@ mod tests {
     /// Returns the changes of a resource on a node with this saved value, whose list has this entry.
     fn compare(resource: &dyn Resource, saved: &str, entry: &str) -> Vec<ResourceChange> {
         let mut facts = Facts::default();
-        let fields = [
-            ("state", "present"),
-            ("wanted", "new_t"),
-            ("now", saved),
-            ("saved", saved),
-            ("effective", saved),
-            ("semanage", "yes"),
-        ];
+        let fields =
+            [("state", "present"), ("wanted", "new_t"), ("now", saved), ("saved", saved), ("effective", saved)];
         facts.insert(resource.requests().remove(0), FactAnswer::Known(FactFields::from_pairs(fields)));
         let list = format!("selinux_change\t{}: {entry}\tmade\n", resource.id());
         facts

@@ -21,7 +21,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: ContainerAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Restored,
@@ -322,7 +321,7 @@ impl ContainerResource {
     fn runs_in_earlier_form(&self, found: &ContainerState, facts: &Facts) -> bool {
         let Some(earlier) = &self.earlier_spec else { return false };
         let has_text = |file: &Arc<dyn Resource>, text: Option<String>| {
-            let state = file.requests().first().and_then(|request| PathState::read(facts, request).ok());
+            let state = file.requests().first().and_then(|request| facts.read::<PathState>(request).ok());
             state.and_then(|state| state.sha256) == text.map(|text| digest::sha256(text.as_bytes()))
         };
 

@@ -2,8 +2,7 @@
 
 use super::unit_text::format_unit_value;
 use crate::resource::*;
-use regex::Regex;
-use std::sync::LazyLock;
+use lazy_regex::{Lazy, Regex, lazy_regex};
 use suil_base::core::shell;
 
 #[derive(Attributes)]
@@ -99,17 +98,15 @@ pub enum PullPolicy {
 pub struct NamedValues(pub Vec<(String, String)>);
 
 /// `127.0.0.1:8080:80/tcp`
-static PORT: LazyLock<Option<Regex>> = LazyLock::new(|| {
-    let range = "[0-9]{1,5}(-[0-9]{1,5})?";
-    Regex::new(&format!(r"^(([0-9.]+|\[[0-9A-Fa-f:.]+\]):)?{range}:{range}(/(tcp|udp|sctp))?$")).ok()
-});
+static PORT: Lazy<Regex> = lazy_regex!(
+    r"^(([0-9.]+|\[[0-9A-Fa-f:.]+\]):)?[0-9]{1,5}(-[0-9]{1,5})?:[0-9]{1,5}(-[0-9]{1,5})?(/(tcp|udp|sctp))?$"
+);
 /// `data:/var/lib/data:ro`
-static VOLUME: LazyLock<Option<Regex>> =
-    LazyLock::new(|| Regex::new(r"^(/[^:]*|[A-Za-z0-9][A-Za-z0-9_.-]*):/[^:]*(:[A-Za-z0-9,_=-]+)?$").ok());
-static MEMORY: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[0-9]+[bkmgBKMG]?$").ok());
-static VARIABLE: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z_][A-Za-z0-9_.-]*$").ok());
-static LABEL: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new("^[A-Za-z0-9][A-Za-z0-9_./-]*$").ok());
-static WORD: LazyLock<Option<Regex>> = LazyLock::new(|| Regex::new(r"^[A-Za-z0-9][^\s\\]*$").ok());
+static VOLUME: Lazy<Regex> = lazy_regex!(r"^(/[^:]*|[A-Za-z0-9][A-Za-z0-9_.-]*):/[^:]*(:[A-Za-z0-9,_=-]+)?$");
+static MEMORY: Lazy<Regex> = lazy_regex!("^[0-9]+[bkmgBKMG]?$");
+static VARIABLE: Lazy<Regex> = lazy_regex!("^[A-Za-z_][A-Za-z0-9_.-]*$");
+static LABEL: Lazy<Regex> = lazy_regex!("^[A-Za-z0-9][A-Za-z0-9_./-]*$");
+static WORD: Lazy<Regex> = lazy_regex!(r"^[A-Za-z0-9][^\s\\]*$");
 
 impl ContainerOptions {
     fn check(self, from: &ResourceAttributes<'_>) -> Result<ContainerOptions, Problem> {
@@ -174,7 +171,7 @@ impl WantedValue for NamedValues {
 }
 
 /// The pattern of a value, and what a message says about another value.
-struct ValueForm(&'static LazyLock<Option<Regex>>, &'static str);
+struct ValueForm(&'static Lazy<Regex>, &'static str);
 
 static IMAGE: ValueForm = ValueForm(&WORD, "expected an image such as `docker.io/library/nginx:1.28`");
 static PORTS: ValueForm =
@@ -188,7 +185,7 @@ static SIZE: ValueForm = ValueForm(&MEMORY, "expected a size such as `128m` or `
 impl ValueForm {
     fn read_word(&self, given: &GivenAttribute<'_>) -> Result<String, Problem> {
         let (ValueForm(form, expected), text) = (self, given.text_or_number()?);
-        if !matches(form, &text) {
+        if !form.is_match(&text) {
             return Err(given.problem(&format!("is `{}`", text.escape_debug())).expected(*expected));
         }
         Ok(text)
@@ -197,25 +194,21 @@ impl ValueForm {
     fn read_list(&self, given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
         let (ValueForm(form, expected), items) = (self, given.lines()?);
         items.iter().try_for_each(|item| format_unit_value(given.from, given.key, item).map(drop))?;
-        match items.iter().find(|item| !matches(form, item)) {
+        match items.iter().find(|item| !form.is_match(item)) {
             Some(bad) => Err(given.problem(&format!("contains `{}`", bad.escape_debug())).expected(*expected)),
             None => Ok(items),
         }
     }
 }
 
-fn matches(form: &LazyLock<Option<Regex>>, text: &str) -> bool {
-    form.as_ref().is_some_and(|form| form.is_match(text))
-}
-
 fn read_labels(given: &GivenAttribute<'_>) -> Result<NamedValues, Problem> {
     read_pairs(given, &LABEL)
 }
 
-fn read_pairs(given: &GivenAttribute<'_>, form: &LazyLock<Option<Regex>>) -> Result<NamedValues, Problem> {
+fn read_pairs(given: &GivenAttribute<'_>, form: &Lazy<Regex>) -> Result<NamedValues, Problem> {
     let mut pairs = Vec::new();
     for (name, value) in given.value.as_map().ok_or_else(|| given.wrong_type("a mapping"))? {
-        if !matches(form, name) {
+        if !form.is_match(name) {
             let problem = given.problem(&format!("contains the name `{}`", name.escape_debug()));
             return Err(problem.expected("expected letters, digits and `_`"));
         }

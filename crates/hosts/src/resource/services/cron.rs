@@ -18,7 +18,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: CronAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Unchanged,
@@ -257,6 +256,6 @@ fn request_daemon() -> FactRequest {
 }
 
 fn has_busybox_daemon(facts: &Facts) -> bool {
-    let found = PathState::read(facts, &request_daemon()).ok();
+    let found = facts.read::<PathState>(&request_daemon()).ok();
     found.and_then(|found| found.real).is_some_and(|real| real.ends_with("/busybox"))
 }

@@ -25,7 +25,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: ServiceAttributes::TABLE,
     build: |from| Ok(Arc::new(read_service(from)?)),
     join: None,
-    facts: &[],
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Partial,
@@ -131,10 +130,9 @@ pub fn to_service_id(unit: &str) -> ResourceId {
     ResourceId::new(KIND.name, unit.strip_suffix(".service").unwrap_or(unit))
 }
 
-/// Builds the resource that decides only one of `running`, `enabled` and `masked`.
-pub fn build_with_state(unit: &str, attribute: &str, value: bool) -> BuiltResource {
-    let attributes = PlainValue::from_iter([(attribute, PlainValue::Bool(value))]);
-    build_resource(KIND.name, to_service_id(unit).name(), &attributes, None, None)
+/// The `service` for a unit, without other attributes.
+pub fn build_service(unit: &str, states: ServiceStates) -> BuiltResource {
+    states.build_service(to_service_id(unit).name(), None)
 }
 
 /// The entry of the node's list for a unit that suil has masked.

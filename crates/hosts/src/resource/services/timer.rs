@@ -17,7 +17,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: TimerAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: find_footprint,
     tools: &[],
     failure: FailedChange::Restored,

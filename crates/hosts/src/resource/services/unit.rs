@@ -17,7 +17,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: UnitAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: |name| Footprint::of_path(&find_unit_path(name)),
     tools: &[],
     failure: FailedChange::Restored,

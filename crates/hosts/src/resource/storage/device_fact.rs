@@ -1,6 +1,7 @@
 //! What a node says about a block device or a file that may hold a filesystem.
 
-use crate::resource::{Choice, FactRequest, Fields, non_empty};
+use crate::resource::node_tools::ToolState;
+use crate::resource::{FactRequest, Fields, non_empty};
 
 #[derive(Fields)]
 pub struct DeviceFact {
@@ -10,15 +11,6 @@ pub struct DeviceFact {
     pub room: String,
     #[field(flatten)]
     pub device: Device,
-}
-
-/// The facts of tests omit it, and then have the tool.
-#[derive(Clone, Copy, PartialEq, Eq, Choice)]
-pub enum ToolState {
-    #[choice(word = "yes")]
-    Installed,
-    #[choice(word = "no")]
-    Missing,
 }
 
 #[derive(Fields)]

@@ -1,8 +1,9 @@
 //! `filesystem`: the filesystem on a device. A device that holds anything else is never formatted.
 
-use super::device_fact::{DeviceFact, ToolState, request_device};
+use super::device_fact::{DeviceFact, request_device};
 use super::mount_source::USE_STABLE_NAME;
 use crate::common_methods;
+use crate::resource::node_tools::ToolState;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -12,7 +13,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: FilesystemAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &[],
     failure: FailedChange::Partial,

@@ -18,7 +18,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: MountAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "mount"],
     failure: FailedChange::Restored,

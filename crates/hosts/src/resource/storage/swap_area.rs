@@ -16,7 +16,6 @@ pub const KIND: ResourceKind = ResourceKind {
     attributes: SwapAttributes::TABLE,
     build,
     join: None,
-    facts: &[],
     footprint: Footprint::of_tool,
     tools: &["awk", "mkswap"],
     failure: FailedChange::Partial,

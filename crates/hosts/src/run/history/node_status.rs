@@ -6,7 +6,7 @@ use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
 use crate::plan::health::UnprovenRuns;
 use crate::plan::node_memory::{AppliedRun, NodeHold, NodeMemory};
 use crate::plan::undo::{JournalListing, JournalRun};
-use crate::plan::{FactRequest, NewerRun};
+use crate::plan::{NewerRun, RebootFact};
 use crate::run::HostRunner;
 use crate::run::for_each_node::NodeResult;
 use crate::run::read::fact_requests::request_history;
@@ -54,7 +54,7 @@ impl HostRunner {
 
 async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<NodeStatus, NodeFailure> {
     let node = session.node().to_owned();
-    let reboot_request = FactRequest::new("reboot_required", ["-"]);
+    let reboot_request = RebootFact::request();
     let requests =
         Vec::from_iter(request_history(&node).into_iter().chain([reboot_request.clone(), NodeHold::request()]));
 
@@ -89,11 +89,7 @@ async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<N
         unrecorded_run: names.iter().find_map(find_unrecorded),
         unproven_run: names.iter().find_map(find_unproven),
         hold: NodeHold::read(&facts),
-        reboot: facts
-            .known_fields(&reboot_request)
-            .ok()
-            .and_then(|fields| fields.text("why"))
-            .filter(|why| !why.is_empty()),
+        reboot: facts.read(&reboot_request).ok().map(|reboot: RebootFact| reboot.why).filter(|why| !why.is_empty()),
         other_names: others.keys().filter(|name| !names.contains(name)).cloned().collect(),
     })
 }

@@ -5,7 +5,7 @@ use super::planned_node::PlannedNode;
 use super::unplanned_node::UnplannedNode;
 use crate::catalogue::{ModuleFacts, NodeEntry, PROBE};
 use crate::node::{NodeFacts, NodeSession, node_description::NodeDescription};
-use crate::plan::{CollectedFacts, DesiredState, FactRequest, Facts, ModuleFilter, ModuleState};
+use crate::plan::{CollectedFacts, DesiredState, FactRequest, Facts, InForceFact, ModuleFilter, ModuleState};
 use crate::run::HostRunContext;
 use crate::run::record::facts_folder::FactsFolder;
 
@@ -65,8 +65,11 @@ impl HostRunContext {
     /// Makes the facts after the operations of a node known, for the second plan.
     pub(crate) fn publish_changes(&self, planned_node: &PlannedNode) -> Problems {
         let PlannedNode { node, desired, facts, collected, .. } = planned_node;
-        let description = facts.known_fields(&request_description()).ok().and_then(|fields| fields.text("stdout"));
-        if let Some(text) = description.filter(|_| !planned_node.probe.is_null()) {
+        let description = facts.read::<InForceFact>(&request_description());
+        if let Ok(InForceFact { stdout, .. }) = description
+            && !planned_node.probe.is_null()
+        {
+            let text = String::from_utf8_lossy(&stdout);
             let mut probe = planned_node.probe.clone();
             let is_container = probe.get("container") == Some(&PlainValue::Bool(true));
             let lines = is_container.then_some("container yes").into_iter().chain(text.lines());
@@ -82,7 +85,7 @@ impl HostRunContext {
 
 /// The names and addresses of a node, which operations may change.
 pub(crate) fn request_description() -> FactRequest {
-    let mut request = FactRequest::new("in_force", ["suil_describe_node"]);
+    let mut request = InForceFact::request("suil_describe_node");
     request.mark_as_stock();
     request
 }

@@ -1,13 +1,13 @@
 //! Adds to the facts of a node which commits the branches and tags of its checkouts mean.
 
-use crate::plan::{DesiredState, FactAnswer, FactFields, Facts, REMOTE_REVISION_FACT, RemoteRevision};
+use crate::plan::{DesiredState, FactAnswer, Facts, Fields, REMOTE_REVISION_FACT, RemoteRefs, RemoteRevision};
 use crate::run::HostRunner;
 
 /// Asks the repositories. A repository that cannot be read is an unknown fact.
 pub async fn add_remote_revisions(runner: &HostRunner, desired: &DesiredState, facts: &mut Facts) {
     for remote in desired.resources().filter_map(|resource| RemoteRevision::of_resource(&**resource)) {
         let answer = match runner.context.revisions.list_refs(&remote).await {
-            Ok(refs) => FactAnswer::Known(FactFields::from_pairs([("refs", refs.as_str())])),
+            Ok(refs) => FactAnswer::Known(RemoteRefs { refs: refs.to_string() }.to_fields()),
             Err(words) => FactAnswer::Unknown(words),
         };
         facts.insert(remote.request(), answer);

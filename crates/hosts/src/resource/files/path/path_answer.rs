@@ -2,6 +2,7 @@
 
 use super::{PathAccess, PathState, PathType, format_mode, parse_mode};
 use crate::resource::{FactAnswer, FactFields, FieldReader, Fields};
+use crate::resource::{FactRequest, Facts};
 
 /// The names of the fields that describe the path itself, and the target of its symlink.
 const OWN_FIELDS: InodeFields = ["type", "mode", "uid", "gid", "owner", "group", "size", "mtime"];
@@ -21,6 +22,11 @@ pub struct PathDigest {
 }
 
 impl PathDigest {
+    /// The digest of the content; `None` if the path has none, or if the answer is unknown.
+    pub fn find(facts: &Facts, request: &FactRequest) -> Option<String> {
+        facts.read::<PathDigest>(request).ok()?.sha256
+    }
+
     /// True if nothing is at the path, not even a broken symlink.
     pub fn is_missing(&self) -> bool {
         self.kind == PathType::Missing.word()

@@ -1,8 +1,8 @@
 //! The state of a path, which is the type of the fact `path`.
 
 use super::format_mode;
+use crate::resource::FileContent;
 use crate::resource::files::file_access::is_access_path;
-use crate::resource::{FactRequest, Facts, FileContent};
 
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub enum PathType {
@@ -110,14 +110,6 @@ pub struct PathState {
 }
 
 impl PathState {
-    /// Reads the answer to [`super::request_path`].
-    ///
-    /// # Errors
-    /// The state is unknown; the message is the node's.
-    pub fn read(facts: &Facts, request: &FactRequest) -> Result<PathState, String> {
-        facts.read(request)
-    }
-
     /// The addition to `path` in a title: ` through the symlink to /run/app`.
     pub fn format_through(&self, path: &str) -> String {
         match &self.real {
