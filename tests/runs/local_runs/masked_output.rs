@@ -93,3 +93,16 @@ fn the_title_of_a_skipped_command_is_masked() {
     let said = sandbox.suil(&["apply", "--role", "demo", "--confirm"]).expect(0).stderr;
     assert!(said.contains("was no longer needed") && !said.contains("7k3z"), "{said}");
 }
+
+#[test]
+fn the_reason_for_a_skipped_command_hides_a_password_in_its_guard() {
+    let sandbox = NodeSandbox::new(&["demo"]);
+    let guard = ": pg://kim:7k3z@db/x; test -e @/a";
+    let commands =
+        format!("command('a', run = 'touch @/a', creates = '@/a'), command('b', run = ':', unless = '{guard}')");
+    sandbox.module("demo", "", &format!("def resources(config):\n    return [{commands}]\n"));
+
+    let said = sandbox.suil(&["apply", "--role", "demo", "--confirm"]).expect(0).stderr;
+    let line = said.lines().find(|line| line.contains("was no longer needed")).expect(&said);
+    assert!(line.contains("pg://kim:***@db/x"), "{line}");
+}

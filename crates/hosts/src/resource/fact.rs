@@ -184,8 +184,14 @@ impl Facts {
         for (request, answer) in self.answers.iter_mut().filter(|(request, _)| is_meant(request)) {
             if let FactAnswer::Known(fields) = answer {
                 let mut fact = T::from_fields(fields);
+                let before = fact.to_fields();
                 change(request, &mut fact);
-                *fields = fact.to_fields();
+
+                // An answer that is not changed may be stored, and then stays as the node has sent it.
+                let after = fact.to_fields();
+                if after != before {
+                    *fields = after;
+                }
             }
         }
     }

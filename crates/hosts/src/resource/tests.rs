@@ -45,6 +45,16 @@ fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
 }
 
 #[test]
+fn a_planned_swap_file_keeps_its_folder() {
+    let swap = built("mount", "none", "{type: swap, source: /srv/data/swap}");
+    let resources = [swap, built("directory", "/srv/data", "{ensure: absent, purge: true}")];
+    let facts = facts(&resources, &["/srv", "/srv/data"]);
+
+    let refusal = plan_changes(&resources, &facts, &mut PlannedEffects::default(), false).expect_err("refused");
+    assert!(format!("{refusal:?}").contains("/srv/data/swap is mounted"), "{refusal:?}");
+}
+
+#[test]
 fn a_cron_job_is_a_file_with_its_percent_signs_escaped() {
     let job = [built(
         "cron",

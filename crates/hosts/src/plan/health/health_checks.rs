@@ -153,7 +153,9 @@ impl HealthAnswers {
 }
 
 pub fn find_host(url: &str) -> Option<&str> {
-    Some(IriStr::new(url).ok()?.authority_components()?.host())
+    // The rest may have characters that curl sends and no URI allows, as in `?ids[]=1`.
+    let origin = lazy_regex::regex_find!("^[^/]*//[^/?#]*", url)?;
+    Some(IriStr::new(origin).ok()?.authority_components()?.host())
 }
 
 impl AnswerPace {
@@ -502,6 +504,7 @@ mod tests {
             ("http://[::1]/", Some("[::1]")),
             ("http://kim:x@shop/", Some("shop")),
             ("http://shop?from=a:b", Some("shop")),
+            ("http://shop/{a|b}?ids[]=1", Some("shop")),
             ("http://bücher.example/ü", Some("bücher.example")),
             ("", None),
         ] {

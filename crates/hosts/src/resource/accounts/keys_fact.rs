@@ -1,6 +1,6 @@
 //! What a node says about the keys with which a user may log in.
 
-use crate::resource::{FactRequest, Facts, Fields, non_empty};
+use crate::resource::{FactRequest, Facts, Fields};
 
 #[derive(Fields)]
 pub enum KeysFact {
@@ -12,8 +12,8 @@ pub enum KeysFact {
 
 #[derive(Default, Fields)]
 pub struct UserKeys {
-    /// Empty for a user whom an earlier operation creates.
-    home: String,
+    /// `None` for a user whom an earlier operation creates.
+    home: Option<String>,
     /// The content of `~/.ssh/authorized_keys`, if that exists.
     pub content: Option<Vec<u8>>,
     /// If sshd may read other files: the path of each file that it reads, a tab, and the bodies of its keys.
@@ -42,7 +42,7 @@ impl KeysFact {
 impl UserKeys {
     /// The file that suil writes.
     pub fn find_file(&self) -> Option<String> {
-        non_empty(&self.home).map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')))
+        self.home.as_ref().map(|home| format!("{}/.ssh/authorized_keys", home.trim_end_matches('/')))
     }
 
     pub fn to_text(&self) -> String {

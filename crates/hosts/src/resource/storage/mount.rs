@@ -33,7 +33,7 @@ pub const KIND: ResourceKind = ResourceKind {
 const REMOUNT_NOTE: &str = "options that a remount ignores take effect at the next mount";
 
 #[derive(Debug)]
-pub struct MountResource {
+struct MountResource {
     common: CommonAttributes,
     ensure: MountEnsure,
     /// The line of /etc/fstab; empty if it is absent.
@@ -72,6 +72,14 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
     let MountAttributes { ensure, replaces, .. } = attributes;
     Ok(Arc::new(MountResource { common: from.common(name)?, ensure, line, filesystem, replaces, hide_files }))
+}
+
+/// The line of /etc/fstab and `ensure` of a `mount`, also of one for swap.
+pub fn find_fstab_entry(resource: &dyn Resource) -> Option<(MountWords<'_>, MountEnsure)> {
+    if let Some(swap) = resource.downcast::<swap::SwapResource>() {
+        return Some((MountWords::parse(&swap.line), swap.ensure));
+    }
+    resource.downcast::<MountResource>().map(|mount| (mount.words(), mount.ensure))
 }
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
@@ -157,7 +165,9 @@ impl Resource for MountResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        if let Some(request) = &self.filesystem {
+        if let Some(request) = &self.filesystem
+            && self.ensure != MountEnsure::Absent
+        {
             facts.simulate(request, |device: &mut DeviceFact| device.simulate_filesystem(|_| {}));
         }
         self.simulate_hidden_mounts(facts);
@@ -177,12 +187,8 @@ impl Resource for MountResource {
 }
 
 impl MountResource {
-    pub fn words(&self) -> MountWords<'_> {
+    fn words(&self) -> MountWords<'_> {
         MountWords::parse(&self.line)
-    }
-
-    pub fn ensure(&self) -> MountEnsure {
-        self.ensure
     }
 
     /// The difference from what is mounted now.

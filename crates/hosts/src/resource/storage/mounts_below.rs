@@ -1,6 +1,6 @@
 //! The points and sources of mounts in a folder, which forbid its removal. `remove_folder` on the node checks again.
 
-use super::mount::MountResource;
+use super::mount::find_fstab_entry;
 use super::mount_attributes::MountEnsure;
 use crate::resource::files::path::is_below;
 use crate::resource::{FactRequest, Facts, Fields, PlannedEffects, Resource};
@@ -68,13 +68,13 @@ impl<'a> MountsBelow<'a> {
             Vec::from_iter(source_lines.as_chunks().0.iter().map(|[path, point]| (rename(path), rename(point))));
 
         for earlier in &effects.settled {
-            let Some(mount) = earlier.downcast::<MountResource>() else { continue };
-            let point = rename(mount.name());
-            sources.retain(|(_, other)| *other != point || mount.ensure() == MountEnsure::Present);
+            let Some((words, ensure)) = find_fstab_entry(&**earlier) else { continue };
+            let point = rename(earlier.name());
+            sources.retain(|(_, other)| *other != point || ensure == MountEnsure::Present);
 
-            let needed = mount.words().list_source_paths().into_iter().map(|path| rename(&path));
+            let needed = words.list_source_paths().into_iter().map(|path| rename(&path));
             sources.extend(needed.filter(|path| is_below(path, folder)).map(|path| (path, point.clone())));
-            match mount.ensure() {
+            match ensure {
                 MountEnsure::Absent => points.remove(&point),
                 MountEnsure::Mounted if is_below(&point, folder) => points.insert(point),
                 _ => false,

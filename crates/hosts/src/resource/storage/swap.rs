@@ -13,8 +13,8 @@ pub struct SwapResource {
     /// The source as written in /etc/fstab.
     source: String,
     /// The line of /etc/fstab; empty if it is absent.
-    line: String,
-    ensure: MountEnsure,
+    pub line: String,
+    pub ensure: MountEnsure,
 }
 
 #[derive(Fields)]

@@ -4,7 +4,7 @@ use super::full_file_system::add_full_file_system;
 use super::node_progress::NodeProgress;
 use super::satisfied_guard::explain_satisfied_guard;
 use super::service_scripts;
-use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
+use crate::node::{NodeFailure, NodeFailureReason, ScriptAnswer, ScriptOutput};
 use crate::plan::{FailedChange, Operation, OperationVerb};
 use crate::run::RunMode;
 use crate::run::node::checks::access;
@@ -142,7 +142,12 @@ impl<'a> NodeRun<'a> {
             return output;
         }
 
-        for text in [&mut output.stdout, &mut output.stderr].into_iter().filter(|text| !text.is_empty()) {
+        let reasons = output.answers.iter_mut().filter_map(|answer| match answer {
+            ScriptAnswer::NoLongerNeeded { text } => Some(text),
+            _ => None,
+        });
+        let texts = [&mut output.stdout, &mut output.stderr].into_iter().chain(reasons);
+        for text in texts.filter(|text| !text.is_empty()) {
             if !change.action.uploads.is_empty() {
                 *text = change.diff.redact_output(text, self.runner.context.vault.mask());
             }
