@@ -152,7 +152,8 @@ fn at_rest(sentence: &str, resources: &[Arc<dyn Resource>], facts: &Facts, plann
     let again = plan_changes(resources, &settled, &mut PlannedEffects::default(), false).expect("facts");
     let again: Vec<&str> = again.iter().map(|planned| planned.change.title.as_str()).collect();
     assert_eq!(again, Vec::<&str>::new(), "{sentence}: the second run");
-    let owed: Vec<_> = resources.iter().filter_map(|resource| resource.pending_trigger(&settled)).collect();
+    let owed: Vec<_> =
+        resources.iter().filter_map(|resource| resource.as_triggered()?.pending_trigger(&settled)).collect();
     assert!(planned.is_empty() || owed.is_empty(), "{sentence}: {owed:?}");
 }
 
@@ -162,7 +163,7 @@ fn fired(resources: &[Arc<dyn Resource>], facts: &Facts, planned: &[PlannedChang
         let own = planned.iter().filter(|planned| planned.resources.contains(&index));
         let own: Vec<ResourceChange> = own.map(|planned| planned.change.clone()).collect();
         for trigger in resource.triggers() {
-            let fired = resource.fire(trigger.action, facts, &own);
+            let fired = resource.as_triggered().and_then(|triggered| triggered.fire(trigger.action, facts, &own));
             out.push_str(&format!("on {}: {}", trigger.on, fired.as_ref().map_or("nothing\n".to_owned(), shown)));
         }
     }
@@ -170,7 +171,7 @@ fn fired(resources: &[Arc<dyn Resource>], facts: &Facts, planned: &[PlannedChang
 }
 
 fn owed(resources: &[Arc<dyn Resource>], facts: &Facts) -> String {
-    let owed = resources.iter().filter_map(|resource| resource.pending_trigger(facts));
+    let owed = resources.iter().filter_map(|resource| resource.as_triggered()?.pending_trigger(facts));
     owed.map(|(fire, why)| format!("{}: {why}\n", if fire == TriggerAction::Reload { "reload" } else { "restart" }))
         .collect()
 }

@@ -59,7 +59,7 @@ fn content_comes_only_where_it_is_wanted_and_differs() {
             (&large, ContentDetail::Content, true, Some(65537)),
         ] {
             let asked = request_path(path, want);
-            let found = PathState::read(&shell.ask(std::slice::from_ref(&asked)), &asked).expect("known");
+            let found: PathState = shell.ask(std::slice::from_ref(&asked)).read(&asked).expect("known");
             assert_eq!(found.sha256.is_some(), digest, "{} {path} {want:?}", shell.name);
             assert_eq!(found.content.map(|content| content.len()), content, "{} {path} {want:?}", shell.name);
         }
@@ -135,7 +135,7 @@ fn a_node_without_base64_still_tells_contents() {
     for shell in shells() {
         let output =
             shell.run(&format!("need() {{ [ \"$1\" != base64 ]; }}\n{}", fact::build_request_script(&asked)), &[]);
-        let found = PathState::read(&fact::parse_facts(&asked, &output.stdout), &asked[0]).expect("known");
+        let found: PathState = fact::parse_facts(&asked, &output.stdout).read(&asked[0]).expect("known");
         assert_eq!(found.content.as_deref(), Some(bytes.as_slice()), "{}", shell.name);
     }
 }

@@ -1,7 +1,10 @@
 //! Shared by the tests of this module: a suil module in memory, and resources that only store their arguments.
 
 use crate::module::{Module, ModuleConfig, ModuleConfigHeader, RevealedSecret};
-use crate::resource::{FactRequest, Facts, FileContent, PlannedEffects, Resource, ResourceChange, ResourceDeclaration};
+use crate::resource::{
+    CommonAttributes, Declared, FactRequest, Facts, FileContent, PlannedEffects, Resource, ResourceChange,
+    ResourceDeclaration,
+};
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::sync::Arc;
@@ -44,26 +47,21 @@ impl ModuleFiles for Memory {
 /// A resource that stores its arguments.
 #[derive(Debug)]
 struct Recalled {
-    kind: &'static str,
-    name: String,
+    common: CommonAttributes,
     wanted: PlainValue,
-    place: Option<Place>,
-    declaration: ResourceDeclaration,
+}
+
+impl Declared for Recalled {
+    fn kind(&self) -> &'static str {
+        self.common.declaration.kind
+    }
+
+    fn common(&self) -> &CommonAttributes {
+        &self.common
+    }
 }
 
 impl Resource for Recalled {
-    fn kind(&self) -> &'static str {
-        self.kind
-    }
-    fn name(&self) -> &str {
-        &self.name
-    }
-    fn place(&self) -> Option<Place> {
-        self.place
-    }
-    fn declaration(&self) -> &ResourceDeclaration {
-        &self.declaration
-    }
     fn requests(&self) -> Vec<FactRequest> {
         Vec::new()
     }
@@ -92,7 +90,9 @@ fn build(
         Some(FileContent::Download(_)) | None => {}
     }
     let declaration = ResourceDeclaration::new(kind, name, attributes.clone());
-    Ok(Arc::new(Recalled { kind, name: name.to_owned(), wanted, place, declaration }))
+    let common =
+        CommonAttributes { name: name.to_owned(), place, needs: Vec::new(), declaration: Arc::new(declaration) };
+    Ok(Arc::new(Recalled { common, wanted }))
 }
 
 pub fn module(files: Arc<Memory>) -> Module {

@@ -1,7 +1,9 @@
 //! Invalid resource declarations of module code. All are reported together, each at the line of the data that causes
 //! it.
 
-use crate::resource::{FactRequest, Facts, PlannedEffects, Resource, ResourceChange, ResourceDeclaration};
+use crate::resource::{
+    CommonAttributes, Declared, FactRequest, Facts, PlannedEffects, Resource, ResourceChange, ResourceDeclaration,
+};
 use suil_base::core::{Place, PlainValue, Problem, ProblemSubject};
 use suil_base::data::{YamlValue, yaml_value::YamlKind};
 
@@ -99,25 +101,28 @@ fn find_key(data: &YamlValue, key: &str) -> Option<Place> {
 
 /// Replaces an invalid resource, so that the module's code continues and later problems are found as well.
 #[derive(Debug)]
-pub struct WrongResource(pub ResourceDeclaration, pub Option<Place>);
+pub struct WrongResource {
+    common: CommonAttributes,
+}
+
+impl WrongResource {
+    pub fn new(declaration: ResourceDeclaration, place: Option<Place>) -> WrongResource {
+        let name = declaration.name.clone();
+        WrongResource { common: CommonAttributes { name, place, needs: Vec::new(), declaration: declaration.into() } }
+    }
+}
+
+impl Declared for WrongResource {
+    fn kind(&self) -> &'static str {
+        self.common.declaration.kind
+    }
+
+    fn common(&self) -> &CommonAttributes {
+        &self.common
+    }
+}
 
 impl Resource for WrongResource {
-    fn kind(&self) -> &'static str {
-        self.0.kind
-    }
-
-    fn name(&self) -> &str {
-        &self.0.name
-    }
-
-    fn place(&self) -> Option<Place> {
-        self.1
-    }
-
-    fn declaration(&self) -> &ResourceDeclaration {
-        &self.0
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         Vec::new()
     }

@@ -1,7 +1,7 @@
 //! The resources that the data of a node declares, to find those that were removed from it.
 
 use crate::resource::{
-    Facts, PathClaim, RemovalTurn, Resource, ResourceId,
+    Facts, PartRules, PathClaim, RemovalTurn, Resource, ResourceId, ScopeRules,
     removal::{find_managed_id, to_normal_entry},
 };
 use std::collections::BTreeSet;
@@ -36,14 +36,14 @@ impl DeclaredResources {
             declared.controlled_units.extend(footprint.units.iter().filter(|unit| !is_job(unit)).cloned());
             declared.resources.insert(id);
             declared.ids.extend(managed_id.is_some().then(|| to_normal_entry(&**resource)));
-            declared.ids.extend(managed_id.into_iter().chain(resource.scope_entry()));
+            declared.ids.extend(managed_id.into_iter().chain(resource.as_scoped().and_then(ScopeRules::scope_entry)));
             declared.paths.extend(footprint.paths);
             declared.units.extend(footprint.units);
             let whole = resource.claim().filter(|(_, claim)| *claim == PathClaim::Whole);
             declared.whole_paths.extend(whole.map(|(path, _)| path.to_owned()));
             declared.dependencies.extend(resource.list_dependencies());
-            declared.wholes.extend(resource.part_of().filter(|_| resource.is_wanted()));
-            declared.wholes.extend((!resource.part_requests().is_empty()).then(|| resource.id()));
+            declared.wholes.extend(resource.as_part().map(PartRules::part_of).filter(|_| resource.is_wanted()));
+            declared.wholes.extend(has_parts(&**resource).then(|| resource.id()));
         }
         declared
     }
@@ -66,7 +66,8 @@ impl DeclaredResources {
 
     /// True if `removal` would edit a file that the data writes as a whole. Then that content decides what stays.
     pub(super) fn overwrites(&self, removal: &dyn Resource, facts: &Facts) -> bool {
-        removal.find_containing_file(facts).is_some_and(|path| self.whole_paths.contains(&path))
+        let file = removal.as_part().and_then(|part| part.find_containing_file(facts));
+        file.is_some_and(|path| self.whole_paths.contains(&path))
     }
 
     /// True if the data still declares the resource, another one for the same thing, or one that needs it.
@@ -90,4 +91,9 @@ impl DeclaredResources {
         id.find_edited_file().is_some_and(|path| self.has_path(path))
             || id.footprint().units.iter().any(|unit| self.units.contains(unit))
     }
+}
+
+/// True for an account that may have parts, such as keys.
+pub(super) fn has_parts(resource: &dyn Resource) -> bool {
+    resource.as_account().is_some_and(|account| !account.part_requests().is_empty())
 }

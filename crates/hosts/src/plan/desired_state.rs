@@ -27,7 +27,7 @@ use crate::resource::revocations::find_file_revocations;
 use crate::resource::yaml_wording::spell_for_yaml;
 use crate::resource::{
     FactAnswer, FactRequest, Facts, OperationVerb, Resource, ResourceDiff, ResourceId, cover_named_secrets,
-    is_reported_file, secret_content,
+    has_source_on_node, is_reported_file, secret_content,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -278,7 +278,7 @@ impl DesiredState {
     /// The modules that have operations, and those whose desired state the operations may change.
     pub fn list_modules_to_check(&self, plan: &NodePlan) -> BTreeSet<String> {
         let followers =
-            self.parts.iter().filter(|part| part.resources.iter().any(|resource| resource.has_source_on_node()));
+            self.parts.iter().filter(|part| part.resources.iter().any(|resource| has_source_on_node(&**resource)));
         let mut modules = BTreeSet::from_iter(followers.map(|part| part.name.clone()));
 
         let writes = self.list_command_writes(plan);

@@ -2,7 +2,7 @@
 
 use super::{Facts, NodePlan};
 use crate::resource::files::path::PathState;
-use crate::resource::{self, PathClaim, Resource};
+use crate::resource::{self, PartRules, PathClaim, Resource, find_edit};
 use std::sync::Arc;
 use suil_base::core::Place;
 
@@ -109,7 +109,8 @@ impl<'a> PlacedResource<'a> {
 
     /// True for an absent folder or account, and something that it would contain.
     fn removes(&self, other: &PlacedResource<'_>) -> bool {
-        let is_part = self.contains(other) || other.resource.part_of() == Some(self.resource.id());
+        let is_part =
+            self.contains(other) || other.resource.as_part().map(PartRules::part_of) == Some(self.resource.id());
         is_part && !self.resource.is_wanted() && other.resource.is_wanted()
     }
 }
@@ -126,10 +127,10 @@ fn fulfils(own: &dyn Resource, theirs: &dyn Resource) -> bool {
 
 fn can_share_file(own: &dyn Resource, theirs: &dyn Resource, facts: &Facts) -> bool {
     let is_whole = |resource: &dyn Resource| resource.claim().is_none_or(|(_, claim)| claim == PathClaim::Whole);
-    let Some((_, their_edit)) = theirs.as_edit() else { return !is_whole(own) && !is_whole(theirs) };
+    let Some((_, their_edit)) = find_edit(theirs) else { return !is_whole(own) && !is_whole(theirs) };
     let keeps_their_edit = |content: &[u8]| their_edit.rewrite(content).is_ok_and(|after| after == content);
 
-    let Some((file, own_edit)) = own.as_edit() else {
+    let Some((file, own_edit)) = find_edit(own) else {
         return !is_whole(own) || own.texts().iter().any(|(_, text)| keeps_their_edit(text.as_bytes()));
     };
 

@@ -56,7 +56,8 @@ impl DesiredState {
     pub(super) fn list_edited_resources(&self, facts: &Facts) -> Vec<EditedResource> {
         let mut edited = Vec::new();
         for resource in self.resources() {
-            let mut files = resource.list_edited_files(facts);
+            let Some(checkout) = resource.as_checkout() else { continue };
+            let mut files = checkout.list_edited_files(facts);
             files.retain(|path| !self.resources().any(|one| one.claim().is_some_and(|(own, _)| own == path)));
             if files.is_empty() {
                 continue;

@@ -22,6 +22,7 @@ pub use login_sudo::LoginSudo;
 pub use service_settings::ServiceJobs;
 
 use super::declared_resources::DeclaredResources;
+use super::declared_resources::has_parts;
 use super::module_input::ModuleInput;
 use crate::resource::TestFact;
 use crate::resource::accounts::owned_data::OwnedDataFact;
@@ -34,7 +35,8 @@ use crate::resource::files::{
 };
 use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
-    FactRequest, Facts, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
+    AccountRules, FactRequest, Facts, PartRules, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
+    find_exclusive_folder,
     node_memory::{ManagedList, ManagedOrigin},
     node_tools::request_tools,
     removal::{Removal, build_removal, to_normal_entry},
@@ -144,11 +146,12 @@ impl Leftovers {
         ssh_user: &str,
     ) -> Leftovers {
         let mut found = Vec::new();
-        let exclusive = Vec::from_iter(modules.iter().filter_map(|(_, one)| Some((one.id(), one.exclusive_folder()?))));
+        let exclusive =
+            Vec::from_iter(modules.iter().filter_map(|(_, one)| Some((one.id(), find_exclusive_folder(&***one)?))));
         let sparing = Vec::from_iter(exclusive.iter().map(|(id, folder)| (id, folder.spare_formerly_empty(list))));
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
-            let spared = removal.spare_declared(modules);
+            let spared = removal.as_scoped().and_then(|scoped| scoped.spare_declared(modules));
             let is_declared = removal.kind() == id.kind() && declared.contains(&to_normal_entry(&*removal));
             // The data has another spelling of the name.
             if is_declared && spared.is_none() {
@@ -162,9 +165,11 @@ impl Leftovers {
                 && exclusive.iter().any(|(_, folder)| folder.removes(path));
             let is_covered = spared.is_some() && !is_declared || is_swept;
             let removal = spared.unwrap_or(removal);
-            let whole = removal.part_of().filter(|whole| declared.wholes.contains(whole));
+            let whole = removal.as_part().map(PartRules::part_of).filter(|whole| declared.wholes.contains(whole));
             let part_of = whole.as_ref().and_then(|whole| {
-                let owner = modules.iter().find(|(_, one)| one.id() == *whole || one.part_of().as_ref() == Some(whole));
+                let owner = modules.iter().find(|(_, one)| {
+                    one.id() == *whole || one.as_part().map(PartRules::part_of).as_ref() == Some(whole)
+                });
                 owner.map(|(module, _)| (*module).to_owned())
             });
             if part_of.is_none() && (parts_only || whole.is_some()) {
@@ -202,7 +207,7 @@ impl Leftovers {
                 fate: None,
             });
         }
-        let wholes = modules.iter().filter(|(_, one)| !parts_only && !one.part_requests().is_empty());
+        let wholes = modules.iter().filter(|(_, one)| !parts_only && has_parts(&***one));
         let wholes = wholes.map(|(_, one)| Arc::clone(one)).collect();
         let mut leftovers = Leftovers { found, wholes, declared, knows_all_data: !parts_only, ..Leftovers::default() };
         leftovers.sort();
@@ -275,7 +280,8 @@ impl Leftovers {
         }
         let removed = self.removed_paths();
         for leftover in self.found.iter_mut().filter(|leftover| leftover.kept.is_none()) {
-            let Some(request) = leftover.removal.request_owned_data() else { continue };
+            let Some(account) = leftover.removal.as_account() else { continue };
+            let request = account.request_owned_data();
             leftover.kept = match facts.read::<OwnedDataFact>(&request) {
                 Ok(owned) => owned
                     .list_paths()
@@ -315,7 +321,8 @@ impl Leftovers {
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
         let digests = shared.map(|file| request_digest(file.removal.name()));
         let own = self.found.iter().map(|leftover| &*leftover.removal).flat_map(|removal| {
-            removal.requests().into_iter().chain(removal.request_owned_data()).chain(request_tools(removal))
+            let owned_data = removal.as_account().map(AccountRules::request_owned_data);
+            removal.requests().into_iter().chain(owned_data).chain(request_tools(removal))
         });
         let installations = self.found.iter().filter_map(Leftover::request_installation);
         let settings = self.found.iter().filter(|leftover| self.jobs.list_triggers_of(&leftover.id).next().is_some());

@@ -46,11 +46,12 @@ pub(crate) use crate::resource::node_tools;
 pub use crate::resource::packages::package_contents::PackageContents;
 pub use crate::resource::services::{crashing_units, service_files::ServiceFiles};
 pub use crate::resource::{
-    ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
-    FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
-    REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId,
-    Revocation, SavedLayerPlan, ScriptTurn, ServiceGuard, ServiceReadiness, ServiceStep, TriggerAction, Undo,
-    UndoLimit, UserAttributes, find_user_attributes, is_access_unit, node_memory, removal, secret_content, to_user_id,
+    AccountRules, ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange,
+    FileContent, FileCopy, FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts,
+    OperationVerb, Probe, REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange,
+    ResourceDiff, ResourceId, Revocation, SavedLayerPlan, ScopeRules, ScriptTurn, ServiceGuard, ServiceReadiness,
+    ServiceStep, TriggerAction, Undo, UndoLimit, UserAttributes, find_health_settings, find_user_attributes,
+    is_access_unit, is_edit, node_memory, removal, secret_content, to_user_id,
 };
 pub use crate::resource::{Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;

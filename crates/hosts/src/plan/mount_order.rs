@@ -2,7 +2,7 @@
 
 use super::module_input::{ModuleInput, OrderEntry, list_entries, split_inputs};
 use crate::resource::files::path::is_below;
-use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind};
+use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind, is_mount};
 use std::sync::Arc;
 
 /// Moves each mount that changes before the first resource in its folder, together with the resources that it needs.
@@ -12,7 +12,7 @@ pub fn move_mounts_first(inputs: Vec<ModuleInput>, facts: &Facts) -> Vec<ModuleI
         !mount.compare(facts, &PlannedEffects::default(), false).is_ok_and(|changes| changes.is_empty())
     };
     let resources = inputs.iter().flat_map(|input| &input.resources);
-    let mounts: Vec<_> = resources.filter(|resource| resource.is_mount() && changes(&***resource)).collect();
+    let mounts: Vec<_> = resources.filter(|resource| is_mount(&***resource) && changes(&***resource)).collect();
     if mounts.is_empty() {
         return inputs;
     }
@@ -46,10 +46,10 @@ impl OrderEntry<'_> {
     fn needs(self, earlier: OrderEntry<'_>) -> bool {
         let (Some(own), Some(other)) = (self.resource, earlier.resource) else { return false };
         let is_implied = match find_kind(other.kind()).map(|kind| kind.mount_order) {
-            _ if other.is_mount() => waits_for_mount(&**own, &**other),
+            _ if is_mount(&**other) => waits_for_mount(&**own, &**other),
             Some(MountOrder::Device) => true,
             Some(MountOrder::Tool) => self.module == earlier.module,
-            Some(MountOrder::Owner) => !own.is_mount() && own.claim().is_some(),
+            Some(MountOrder::Owner) => !is_mount(&**own) && own.claim().is_some(),
             Some(MountOrder::ByPath) | None => {
                 other.name().starts_with('/') && other.name() != "/" && own.uses_path(other.name())
             }
@@ -65,7 +65,7 @@ fn waits_for_mount(resource: &dyn Resource, mount: &dyn Resource) -> bool {
     } else if resource.uses_path(mount.name()) {
         mount.is_wanted() && resource.is_wanted()
     } else {
-        resource.is_mount() && is_below(mount.name(), resource.name()) && !mount.is_wanted()
+        is_mount(resource) && is_below(mount.name(), resource.name()) && !mount.is_wanted()
     }
 }
 

@@ -5,7 +5,9 @@ use super::leftovers::PRUNE_MODULE;
 use super::module_input::ModuleInput;
 use crate::resource::files::path::is_below;
 use crate::resource::node_memory::{ManagedList, NodeMemory, PendingTrigger, RememberedTrigger};
-use crate::resource::{Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason};
+use crate::resource::{
+    Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason, find_swept_folder, is_edit,
+};
 use std::collections::{BTreeMap, BTreeSet, HashSet};
 use std::sync::Arc;
 use suil_base::core::{CollectMap, PlainValue};
@@ -91,7 +93,7 @@ impl DesiredState {
             }
         }
 
-        let swept_folders: Vec<&str> = self.resources().filter_map(|one| one.find_swept_folder()).collect();
+        let swept_folders: Vec<&str> = self.resources().filter_map(|one| find_swept_folder(&**one)).collect();
 
         let final_reasons: BTreeMap<ResourceId, &str> =
             self.resources().filter_map(|one| find_final_reason(&**one).map(|reason| (one.id(), reason))).collect_map();
@@ -99,7 +101,7 @@ impl DesiredState {
         let mut triggers = BTreeSet::new();
         for cause in self.resources() {
             let Some(reactions) = by_cause.remove(&cause.id()) else { continue };
-            let edit = cause.as_edit().map(|_| cause.id());
+            let edit = is_edit(&**cause).then(|| cause.id());
             let Some(entry) = super::removal::find_managed_id(&**cause).or(edit) else { continue };
 
             if cause.is_wanted() && !swept_folders.iter().any(|folder| is_below(cause.name(), folder)) {

@@ -27,7 +27,7 @@ impl DesiredState {
     pub(super) fn verify_run(&self, facts: &Facts) -> Problems {
         let removals = self.leftovers.inputs().into_iter().flatten().flat_map(|input| input.resources);
         let of_removals =
-            removals.filter(|one| one.part_of().is_some()).filter_map(|one| one.verify(facts)).map(|difference| {
+            removals.filter(|one| one.as_part().is_some()).filter_map(|one| one.verify(facts)).map(|difference| {
                 Problem { what: format!("node `{}`: {}", self.node, difference.problem.what), ..difference.problem }
             });
 

@@ -58,28 +58,21 @@ impl ResourceDeclaration {
     }
 }
 
-/// Implements the methods of [`super::Resource`] that are the same for every kind, from the field `common`.
+/// Implements [`super::Declared`] for a type and its kind, from the field `common`, or from another one such as `file.common`.
 #[macro_export]
-macro_rules! common_methods {
-    ($kind:expr) => {
-        fn kind(&self) -> &'static str {
-            $kind
-        }
+macro_rules! impl_declared {
+    ($type:ty, $kind:expr) => {
+        $crate::impl_declared!($type, $kind, common);
+    };
+    ($type:ty, $kind:expr, $($field:ident).+) => {
+        impl $crate::resource::Declared for $type {
+            fn kind(&self) -> &'static str {
+                $kind
+            }
 
-        fn name(&self) -> &str {
-            &self.common.name
-        }
-
-        fn place(&self) -> Option<suil_base::core::Place> {
-            self.common.place
-        }
-
-        fn needs(&self) -> Vec<$crate::resource::ResourceId> {
-            self.common.needs.clone()
-        }
-
-        fn declaration(&self) -> &$crate::resource::ResourceDeclaration {
-            &self.common.declaration
+            fn common(&self) -> &$crate::resource::CommonAttributes {
+                &self.$($field).+
+            }
         }
     };
 }
@@ -98,32 +91,6 @@ macro_rules! file_content_methods {
 
         fn hashed_contents(&self) -> Vec<&[u8]> {
             self.file.hashed_contents()
-        }
-    };
-}
-
-/// Implements the methods of [`common_methods`] for a resource that has them from the file in its field `file`.
-#[macro_export]
-macro_rules! file_methods {
-    ($kind:expr) => {
-        fn kind(&self) -> &'static str {
-            $kind
-        }
-
-        fn name(&self) -> &str {
-            self.file.name()
-        }
-
-        fn place(&self) -> Option<suil_base::core::Place> {
-            self.file.place()
-        }
-
-        fn needs(&self) -> Vec<$crate::resource::ResourceId> {
-            self.file.needs()
-        }
-
-        fn declaration(&self) -> &$crate::resource::ResourceDeclaration {
-            self.file.declaration()
         }
     };
 }

@@ -17,6 +17,8 @@ pub struct FactRequest {
     pub args: Vec<String>,
     /// When the node answers. That is no part of the question, so comparisons leave it out.
     pub(super) turn: FactTurn,
+    /// False after [`FactRequest::outside_state`]. Comparisons leave this out as well.
+    pub(super) is_state: bool,
     /// Says what is wrong with an answer.
     pub(super) check: fn(&FactFields) -> Result<(), String>,
 }
@@ -24,12 +26,17 @@ pub struct FactRequest {
 impl FactRequest {
     pub fn new<'a>(kind: &'static str, args: impl IntoIterator<Item = &'a str>) -> FactRequest {
         let args = args.into_iter().map(str::to_owned).collect();
-        FactRequest { kind, args, turn: FactTurn::of_kind(kind), check: |_| Ok(()) }
+        FactRequest { kind, args, turn: FactTurn::of_kind(kind), is_state: true, check: |_| Ok(()) }
     }
 
     /// A request whose answer is unknown unless it is a complete `T`.
     pub fn typed<'a, T: Fields>(kind: &'static str, args: impl IntoIterator<Item = &'a str>) -> FactRequest {
         FactRequest { check: |fields| T::parse(fields).map(drop), ..FactRequest::new(kind, args) }
+    }
+
+    /// Marks a request that only shows what a removal would affect, or what a failed run has left. Its answer is not stored.
+    pub fn outside_state(self) -> FactRequest {
+        FactRequest { is_state: false, ..self }
     }
 
     pub fn is_script(&self) -> bool {

@@ -32,6 +32,7 @@ pub mod node_memory;
 pub mod node_text;
 pub mod node_tools;
 mod obstacle;
+mod optional_traits;
 pub mod originals;
 pub mod packages;
 pub mod removal;
@@ -63,16 +64,20 @@ pub use change::{
     ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff,
 };
 pub use choice::{Choice, Ensure};
-pub use commands::health_check::{HealthProbe, HealthSettings};
+pub use commands::health_check::{HealthProbe, HealthSettings, find_health_settings};
 pub use commands::probe::Probe;
 pub use compare::{PlannedChange, find_coming_packages, plan_changes, sort_resources};
 pub use effects::{Effect, PlannedEffects};
 pub use fact::{FactAnswer, FactRequest, Facts};
 pub use fact_fields::{FactFields, FieldReader, FieldValue, Fields, format_flag, non_empty};
 pub use fetch::checkout::{REMOTE_FACT as REMOTE_REVISION_FACT, RemoteRefs, RemoteRevision};
+pub use fetch::old_releases::find_swept_folder;
 pub use fetch::web_source::ControlDownload;
 pub use file_content::FileContent;
+pub use files::copied_file::has_source_on_node;
+pub use files::directory::find_exclusive_folder;
 pub use files::file::is_reported_file;
+pub use files::file_edit::{find_edit, is_edit};
 pub use files::path_conflict::find_conflicts;
 pub use files::setting_separator::AUTOMATIC as AUTOMATIC_SEPARATOR;
 pub use given_attribute::GivenAttribute;
@@ -87,18 +92,21 @@ pub use node_text::private_lines::{
     cover_possible_secrets, is_open_file, is_readable_by_all, list_wanted_lines, list_written_lines,
 };
 pub use obstacle::Obstacle;
+pub use optional_traits::{AccountRules, CheckoutRules, PartRules, ScopeRules, TriggerRules};
 pub use originals::{FoundFile, ReplacedFile};
 pub use packages::openpgp_key::PublicKeys;
+pub use packages::package::find_debconf_obstacle;
 pub use packages::package_tool::PackageTool;
 pub use resource_id::ResourceId;
 pub use saved_layer_plan::SavedLayerPlan;
 pub use secret_parts::{PublicSecret, SecretParts, list_private_keys};
 pub use services::ansible_jobs::name_ansible_job;
-pub use services::service::is_access_unit;
+pub use services::service::{find_running_settings, is_access_unit};
 pub use services::service_guard::ServiceGuard;
 pub use services::service_readiness::ServiceReadiness;
 pub use services::service_settings::ServiceSettings;
 pub use shared_attributes::{ContentSource, ContentTemplate, FilePermissions, Mode, Ownership};
+pub use storage::mount::is_mount;
 pub use suil_macros::{Attributes, Choice, Fields, Wanted};
 pub use test_fact::TestFact;
 pub use undo::{
@@ -107,49 +115,58 @@ pub use undo::{
 };
 
 use accounts::{group, user};
-use fetch::archive;
-use files::file_edit::{ContentRewrite, FileEdit};
-use files::{directory, folder_content, path};
+use files::path;
 use std::any::Any;
 use std::sync::Arc;
-use storage::mounts_below;
 use suil_base::core::Advice;
 use suil_base::core::{Place, PlainValue, Problem};
 
-/// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
-pub trait Resource: Any + Send + Sync + std::fmt::Debug {
+/// What the declaration of a resource says, whatever its kind. [`crate::impl_declared`] implements it.
+pub trait Declared {
     /// The kind, as in module code: `file`, `package`, …
     fn kind(&self) -> &'static str;
 
-    /// Identifies the resource among those of its kind: a path, the name of a package, …
-    fn name(&self) -> &str;
+    fn common(&self) -> &CommonAttributes;
 
+    /// Identifies the resource among those of its kind: a path, the name of a package, …
+    fn name(&self) -> &str {
+        &self.common().name
+    }
+
+    /// The place of the declaration in the module's code.
+    fn place(&self) -> Option<Place> {
+        self.common().place
+    }
+
+    /// The declaration in the module's code.
+    fn declaration(&self) -> &ResourceDeclaration {
+        &self.common().declaration
+    }
+
+    /// Ids of resources that must be handled before this one, in addition to the order of the list.
+    fn needs(&self) -> Vec<ResourceId> {
+        self.common().needs.clone()
+    }
+
+    fn id(&self) -> ResourceId {
+        ResourceId::new(self.kind(), self.name())
+    }
+
+    /// A problem with the resource, at its place.
+    fn problem(&self, what: &str) -> Problem {
+        Problem { place: self.place(), ..Problem::new(format!("{} `{}`: {what}", self.kind(), self.name())) }
+    }
+}
+
+/// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
+pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
     /// The one form of a name that has several spellings.
     fn normal_name(&self) -> String {
         self.name().to_owned()
     }
 
-    /// The place of the declaration in the module's code.
-    fn place(&self) -> Option<Place>;
-
-    /// The declaration in the module's code.
-    fn declaration(&self) -> &ResourceDeclaration;
-
     /// The facts that [`Resource::compare`] needs.
     fn requests(&self) -> Vec<FactRequest>;
-
-    /// The same without those that only show what a removal would affect, or what a failed run has left. Their answers are not stored.
-    fn state_requests(&self) -> Vec<FactRequest> {
-        let of_removals = [
-            mounts_below::FACT,
-            mounts_below::HOME_FACT,
-            archive::ADDITIONS_FACT,
-            directory::ENTRIES_FACT,
-            services::ansible_jobs::FACT,
-            commands::unfinished_command::FACT,
-        ];
-        self.requests().into_iter().filter(|request| !of_removals.contains(&request.kind)).collect()
-    }
 
     /// The desired state as data: for tests, for `--output json`, and to compare the declarations of two modules. It
     /// has the sha256 of a content, never the text.
@@ -173,56 +190,8 @@ pub trait Resource: Any + Send + Sync + std::fmt::Debug {
     /// A required fact is unknown, so no decision is possible.
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem>;
 
-    /// The reactions of this resource to changes of others: `(id of the other, what to do)`.
-    fn triggers(&self) -> Vec<ResourceTrigger> {
-        Vec::new()
-    }
-
-    /// The change that a trigger requests: a restart, a reload, a command. `None` if the resource's own changes include
-    /// it, for example if this plan starts the service anyway.
-    fn fire(&self, _what: TriggerAction, _facts: &Facts, _own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        None
-    }
-
-    /// The reaction if [`Resource::fire`] has none, but a new package comes before the trigger and may bring the resource.
-    fn fire_after_install(
-        &self,
-        _what: TriggerAction,
-        _facts: &Facts,
-        _own_changes: &[ResourceChange],
-    ) -> Option<ResourceChange> {
-        None
-    }
-
-    /// A pending trigger of an earlier run, found from the facts: the process is older than a file that it depends on,
-    /// or the unit needs a daemon-reload. Returns the action, and the reason in one line.
-    fn pending_trigger(&self, _facts: &Facts) -> Option<(TriggerAction, String)> {
-        None
-    }
-
-    /// The unit file of the service, or its folder of drop-ins, if it changed after the process started, and the reason
-    /// for a restart. Only the caller knows whether a resource owns that path, or another person changed it.
-    fn changed_unit_file(&self, _facts: &Facts) -> Option<(String, String)> {
-        None
-    }
-
-    /// Ids of resources that must be handled before this one, in addition to the order of the list.
-    fn needs(&self) -> Vec<ResourceId> {
-        Vec::new()
-    }
-
     /// The path that the resource owns, and which part of it.
     fn claim(&self) -> Option<(&str, PathClaim)> {
-        None
-    }
-
-    /// For an edit of a file: the file, and the change of its text.
-    fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
-        None
-    }
-
-    /// The folder that may contain only the paths of some resources.
-    fn exclusive_folder(&self) -> Option<&folder_content::ExclusiveFolder> {
         None
     }
 
@@ -246,18 +215,8 @@ pub trait Resource: Any + Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// The commit that its branch or tag means now.
-    fn find_wanted_commit(&self, _facts: &Facts) -> Option<String> {
-        None
-    }
-
     /// A warning about the node that no change of it removes. The plan gives it its place.
     fn warn(&self, _facts: &Facts) -> Option<Problem> {
-        None
-    }
-
-    /// A question to the node about a declaration that may have no effect, whether or not it has an operation.
-    fn find_obstacle(&self, _facts: &Facts) -> Option<Obstacle> {
         None
     }
 
@@ -271,21 +230,6 @@ pub trait Resource: Any + Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// True if its desired state is read from the node, where an operation of any module may change it.
-    fn has_source_on_node(&self) -> bool {
-        false
-    }
-
-    /// For a health check: its question to the node.
-    fn health_settings(&self) -> Option<&HealthSettings> {
-        None
-    }
-
-    /// For a service that runs: the way to read its settings.
-    fn running_settings(&self, _facts: &Facts) -> Option<&ServiceSettings> {
-        None
-    }
-
     /// True if it should exist, not be absent or off.
     fn is_wanted(&self) -> bool {
         !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
@@ -296,72 +240,11 @@ pub trait Resource: Any + Send + Sync + std::fmt::Debug {
         self.id()
     }
 
-    /// A second entry in the list, for an attribute whose change the node itself cannot show.
-    fn scope_entry(&self) -> Option<ResourceId> {
-        None
-    }
-
-    /// For the removal of such an entry: the same removal, but without what the resources in the data need. `None` for the
-    /// removal of a first entry.
-    fn spare_declared(&self, _declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
-        None
-    }
-
-    /// For the removal of a line: the file that has it, if only the facts show the path.
-    fn find_containing_file(&self, _facts: &Facts) -> Option<String> {
-        None
-    }
-
-    /// For an account: the request for the data that it owns. The answer is a list of paths.
-    fn request_owned_data(&self) -> Option<FactRequest> {
-        None
-    }
-
     /// The resources that it belongs to, such as its owner. They are not removed while it is in the data.
     fn list_dependencies(&self) -> Vec<ResourceId> {
         let wanted = self.wanted();
         let find = |kind, key| Some(ResourceId::new(kind, wanted.get(key)?.as_str()?));
         find(user::KIND.name, "owner").into_iter().chain(find(group::KIND.name, "group")).collect()
-    }
-
-    /// The resource that this one is a part of. While that is in the data, a part is removed without `--prune`.
-    fn part_of(&self) -> Option<ResourceId> {
-        None
-    }
-
-    /// The facts that [`Resource::list_parts`] needs; none if it has no parts.
-    fn part_requests(&self) -> Vec<FactRequest> {
-        Vec::new()
-    }
-
-    /// The parts that it has on the node and that its own attributes do not name.
-    fn list_parts(&self, _facts: &Facts) -> Vec<ResourceId> {
-        Vec::new()
-    }
-
-    /// For the account that suil logs in as: the parts that this login is known to need.
-    fn list_login_parts(&self, _facts: &Facts) -> Vec<ResourceId> {
-        Vec::new()
-    }
-
-    /// For an account: true if only the keys in the data may log in.
-    fn has_exclusive_keys(&self) -> bool {
-        false
-    }
-
-    /// For a checkout: the paths of the tracked files that were edited on the node.
-    fn list_edited_files(&self, _facts: &Facts) -> Vec<String> {
-        Vec::new()
-    }
-
-    /// The folder whose entries it removes once nothing uses them. Their removal therefore triggers nothing.
-    fn find_swept_folder(&self) -> Option<&str> {
-        None
-    }
-
-    /// True if it mounts something on the folder of its name.
-    fn is_mount(&self) -> bool {
-        false
     }
 
     /// True if it needs `folder`, or something in it.
@@ -374,13 +257,29 @@ pub trait Resource: Any + Send + Sync + std::fmt::Debug {
         None
     }
 
-    fn id(&self) -> ResourceId {
-        ResourceId::new(self.kind(), self.name())
+    /// Each type that implements [`TriggerRules`] returns itself.
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        None
     }
 
-    /// A problem with the resource, at its place.
-    fn problem(&self, what: &str) -> Problem {
-        Problem { place: self.place(), ..Problem::new(format!("{} `{}`: {what}", self.kind(), self.name())) }
+    /// Each type that implements [`AccountRules`] returns itself.
+    fn as_account(&self) -> Option<&dyn AccountRules> {
+        None
+    }
+
+    /// Each type that implements [`CheckoutRules`] returns itself.
+    fn as_checkout(&self) -> Option<&dyn CheckoutRules> {
+        None
+    }
+
+    /// Each type that implements [`PartRules`] returns itself.
+    fn as_part(&self) -> Option<&dyn PartRules> {
+        None
+    }
+
+    /// Each type that implements [`ScopeRules`] returns itself.
+    fn as_scoped(&self) -> Option<&dyn ScopeRules> {
+        None
     }
 }
 
@@ -388,6 +287,16 @@ impl dyn Resource {
     /// The resource as its own type, for code that asks about one kind.
     pub fn downcast<T: Resource>(&self) -> Option<&T> {
         (self as &dyn Any).downcast_ref()
+    }
+
+    /// The requests whose answers are stored: see [`FactRequest::outside_state`].
+    pub fn state_requests(&self) -> Vec<FactRequest> {
+        self.requests().into_iter().filter(|request| request.is_state).collect()
+    }
+
+    /// See [`TriggerRules::triggers`]. Most resources have none.
+    pub fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.as_triggered().map(TriggerRules::triggers).unwrap_or_default()
     }
 }
 

@@ -224,7 +224,7 @@ fn a_line_of_a_file_that_a_package_brings_is_set_on_the_node() {
 fn a_plan_shows_the_first_line_of_a_long_test() {
     let command =
         built("command", "reload", "{run: x, triggered_by: [file /f], unless: \"# it is done\\ntest -e /done\\n\"}");
-    let change = command.fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
+    let change = command.as_triggered().unwrap().fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
     assert_eq!(change.judged_then, Some(ChangeNote::Guards("it runs only if `# it is done …` fails".to_owned())));
 }
 
@@ -235,7 +235,7 @@ fn a_command_that_waits_for_another_runs_only_then() {
     facts.insert(command.requests().remove(0), FactAnswer::Known(FactFields::from_pairs([("status", "1")])));
     assert_eq!(planned(std::slice::from_ref(&command), &facts).len(), 0);
     assert_eq!(command.triggers(), [ResourceTrigger { on: ResourceId::new("file", "/f"), action: TriggerAction::Run }]);
-    let change = command.fire(TriggerAction::Run, &facts, &[]).expect("a change");
+    let change = command.as_triggered().unwrap().fire(TriggerAction::Run, &facts, &[]).expect("a change");
     let guard = "if (\nset +eu\ntest -e /done\n) >/dev/null 2>&1; then exit 0; fi\n(\nset +u\nx\n)\n";
     assert_eq!(change.action.to_script(), guard);
 }

@@ -121,7 +121,7 @@ pub fn declare_with_content<'v>(
                     continue;
                 };
                 let declaration = ResourceDeclaration::new(kind.name, &name, PlainValue::map());
-                made.push(ResourceValue { resource: Arc::new(WrongResource(declaration, args.place)) });
+                made.push(ResourceValue { resource: Arc::new(WrongResource::new(declaration, args.place)) });
                 context.wrong.borrow_mut().push(WrongDeclaration { problem, name, attributes: attributes.clone() });
             }
         }

@@ -2,7 +2,7 @@
 
 use super::{DesiredState, ModuleState};
 use crate::module::is_stock_place;
-use crate::resource::{FactRequest, Resource, node_tools};
+use crate::resource::{AccountRules, FactRequest, Resource, node_tools};
 use std::collections::BTreeSet;
 
 impl DesiredState {
@@ -13,7 +13,9 @@ impl DesiredState {
             self.add_requests(&mut requests, part, list_requests);
         }
 
-        requests.extend(self.resources().flat_map(|resource| resource.part_requests()));
+        requests.extend(
+            self.resources().filter_map(|resource| resource.as_account()).flat_map(AccountRules::part_requests),
+        );
         requests.extend(self.request_folders_of_secrets());
         requests.extend(self.request_declared_facts());
         requests.extend(self.leftovers.requests());

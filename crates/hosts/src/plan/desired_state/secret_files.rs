@@ -9,8 +9,8 @@ use crate::resource::node_memory::{NodeMemory, PublicLines};
 use crate::resource::node_text::named_secrets::cover_named_secrets;
 use crate::resource::services::unit;
 use crate::resource::{
-    ActionCode, FactRequest, Facts, OperationVerb, Resource, ResourceChange, SecretParts, add_secret_parts,
-    is_open_file, list_wanted_lines,
+    ActionCode, FactRequest, Facts, OperationVerb, Resource, ResourceChange, SecretParts, add_secret_parts, find_edit,
+    is_edit, is_open_file, list_wanted_lines,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -18,7 +18,7 @@ use suil_base::core::{PlainValue, shell};
 
 /// The path into which a `file`, a `unit` or an edit writes a secret. Other kinds choose the modes of their files themselves.
 pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
-    let is_file = [file::KIND.name, unit::KIND.name].contains(&resource.kind()) || resource.as_edit().is_some();
+    let is_file = [file::KIND.name, unit::KIND.name].contains(&resource.kind()) || is_edit(resource);
     if !is_file || !resource.declaration().secrets.is_written() || !resource.is_wanted() {
         return None;
     }
@@ -54,7 +54,7 @@ pub(super) fn close_shared_files(inputs: &mut [ModuleInput]) {
 
     for resource in inputs.iter_mut().flat_map(|input| &mut input.resources) {
         let Some(parts) = resource.claim().and_then(|(path, _)| secret_files.get(path)) else { continue };
-        if resource.as_edit().is_some() || find_secret_file(&**resource).is_none() {
+        if is_edit(&**resource) || find_secret_file(&**resource).is_none() {
             *resource = add_secret_parts(resource, parts);
         }
     }
@@ -153,7 +153,7 @@ fn refuse_brought_file(change: &mut ResourceChange, path: &str, has_reader: bool
 
 impl ModuleState {
     fn list_shown_lines(&self, resource: &dyn Resource, path: &str, facts: &Facts) -> Vec<String> {
-        let lines = if resource.as_edit().is_some() {
+        let lines = if is_edit(resource) {
             Vec::from_iter(list_wanted_lines(resource, facts))
         } else {
             let texts = resource.texts().into_iter().filter(|(name, _)| name == path);
@@ -164,7 +164,7 @@ impl ModuleState {
 }
 
 fn list_written_paths(resource: &dyn Resource) -> Vec<String> {
-    match resource.as_edit() {
+    match find_edit(resource) {
         Some((edit, _)) => vec![edit.path.clone()],
         None => resource.id().footprint().paths,
     }

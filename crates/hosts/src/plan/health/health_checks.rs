@@ -4,7 +4,7 @@ use super::{HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, 
 use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
 use crate::resource::node_text::OutputFilter;
-use crate::resource::{HealthProbe, ResourceId};
+use crate::resource::{HealthProbe, ResourceId, find_health_settings};
 use iri_string::types::IriStr;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -171,7 +171,7 @@ impl DesiredState {
 
         for module in &self.parts {
             for resource in &module.resources {
-                let Some(settings) = resource.health_settings() else { continue };
+                let Some(settings) = find_health_settings(&**resource) else { continue };
                 let is_optional = settings.is_automatic || resource.needs().iter().any(|id| self.turns_off(id));
                 checks.push(HealthCheck {
                     name: mask.apply(resource.name()),

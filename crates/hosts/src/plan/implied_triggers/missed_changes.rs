@@ -7,7 +7,9 @@ use crate::resource::node_memory::{NodeMemory, PendingTrigger, name_subject};
 use crate::resource::services::service::request_mtime;
 use crate::resource::services::service_files::{ChangedPath, ServiceFiles, list_changed_settings};
 use crate::resource::services::unit::find_unit_of_path;
-use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, ServiceStep, TextDiff, TriggerAction};
+use crate::resource::{
+    FactRequest, Facts, RemovalTurn, Resource, ResourceId, ServiceStep, TextDiff, TriggerAction, is_edit,
+};
 use std::collections::HashSet;
 use std::sync::Arc;
 
@@ -131,6 +133,5 @@ fn find_written_path(resource: &dyn Resource) -> Option<ChangedPath> {
 
     let after = resource.texts().into_iter().map(|(_, text)| text).collect();
     let settings = list_changed_settings(&TextDiff { after, ..TextDiff::default() });
-    (resource.is_wanted() && (is_file || resource.as_edit().is_some()))
-        .then(|| ChangedPath { settings, ..ChangedPath::new(path) })
+    (resource.is_wanted() && (is_file || is_edit(resource))).then(|| ChangedPath { settings, ..ChangedPath::new(path) })
 }

@@ -12,7 +12,9 @@ use crate::resource::node_memory::FileBeforeEdit;
 use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::services::service::{ServiceStates, build_service};
-use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit};
+use crate::resource::{
+    Declared, FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit, is_edit,
+};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -119,7 +121,7 @@ fn list_new_edits<'a>(memory: &NodeMemory, resources: &'a [Arc<dyn Resource>]) -
         Some(known) => RememberedEdit::new(&***edit, known.has_copy) != **known,
         None => memory.find_note(edit.id().as_str()).is_none_or(|note| note.declared.is_none()),
     };
-    resources.iter().filter(|resource| resource.as_edit().is_some() && resource.is_wanted()).filter(is_new).collect()
+    resources.iter().filter(|resource| is_edit(&***resource) && resource.is_wanted()).filter(is_new).collect()
 }
 
 impl Leftovers {

@@ -5,7 +5,7 @@ use crate::resource::accounts::authorized_key::{find_key_user, parse_public_key}
 use crate::resource::accounts::key_removal::list_keys;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::removal::build_removal;
-use crate::resource::{Facts, Reach, Resource, ResourceId};
+use crate::resource::{Facts, PartRules, Reach, Resource, ResourceId};
 use std::sync::Arc;
 
 fn is_key(id: &ResourceId) -> bool {
@@ -40,10 +40,12 @@ impl Leftovers {
 
         for leftover in self.found.iter_mut().filter(|leftover| leftover.is_key()) {
             // A prune comes after the operations of the data, so it would no longer find an absent account.
-            if pruned.contains(&leftover.id) && !leftover.removal.part_of().is_some_and(is_absent) {
+            if pruned.contains(&leftover.id)
+                && !leftover.removal.as_part().map(PartRules::part_of).is_some_and(is_absent)
+            {
                 continue;
             }
-            leftover.is_covered = leftover.removal.part_of().is_some_and(is_leaving);
+            leftover.is_covered = leftover.removal.as_part().map(PartRules::part_of).is_some_and(is_leaving);
             let Some(key) = leftover.describe_key(facts).filter(|_| !leftover.is_covered) else { continue };
 
             let is_login = find_key_user(leftover.id.name()) == facts.ssh_user;
@@ -64,8 +66,9 @@ impl Leftovers {
 
     /// Revokes all other keys of the accounts whose list is exclusive. `modules` has the resources of the run.
     pub fn revoke_unlisted_keys(&mut self, modules: &[(&str, &Arc<dyn Resource>)], facts: &Facts) {
-        for (module, account) in modules.iter().filter(|(_, resource)| resource.has_exclusive_keys()) {
-            let keys = account.list_parts(facts).into_iter().filter(is_key);
+        for (module, account) in modules {
+            let Some(rules) = account.as_account().filter(|rules| rules.has_exclusive_keys()) else { continue };
+            let keys = rules.list_parts(facts).into_iter().filter(is_key);
 
             for id in keys.filter(|id| !self.declared.contains(id)) {
                 let Some(removal) = build_removal(&id) else { continue };

@@ -13,7 +13,8 @@ use crate::resource::packages::{package::to_package_id, pruned_package::add_comp
 use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::services::service::{find_real_unit, to_service_id};
 use crate::resource::{
-    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, sort_resources,
+    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, is_mount,
+    sort_resources,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -114,7 +115,7 @@ impl<'a> PackageSurvey<'a> {
             users.pruned_paths.extend(leftover.id.footprint().paths);
         }
         let removals = self.leftovers.found.iter().filter(|one| one.is_prunable()).map(|one| &one.removal);
-        let mounts = removals.chain(self.resources).filter(|one| one.is_mount() && !one.is_wanted());
+        let mounts = removals.chain(self.resources).filter(|one| is_mount(&***one) && !one.is_wanted());
         users.removed_mounts.extend(mounts.map(|mount| mount.name().to_owned()));
 
         users.pruned_paths.extend(contents.originals.iter().map(|original| original.path.clone()));

@@ -77,7 +77,7 @@ impl Leftovers {
                 || self.found.iter().any(|leftover| leftover.id == *id)
                 || build_removal(id).is_some_and(|removal| self.declared.overwrites(&*removal.resource, facts))
         };
-        for whole in &self.wholes {
+        for whole in self.wholes.iter().filter_map(|whole| whole.as_account()) {
             let login_parts = whole.list_login_parts(facts);
             for id in whole.list_parts(facts).iter().filter(|id| !is_known(id)) {
                 let is_minor = login_parts.contains(id);

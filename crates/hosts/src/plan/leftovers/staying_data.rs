@@ -4,7 +4,7 @@ use super::{LeftoverReport, Leftovers};
 use crate::resource::databases::{database, database_user::list_grants_of_owner};
 use crate::resource::files::path::{ContentDetail, PathState, PathType, is_below, request_path};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::{FactRequest, Facts, Resource, ResourceId};
+use crate::resource::{FactRequest, Facts, Resource, ResourceId, find_exclusive_folder, find_swept_folder};
 use std::sync::Arc;
 
 const REASON: &str = "it may contain data";
@@ -25,8 +25,8 @@ impl StayingData {
         let path = subject.name();
         let is_removed_by = |resource: &Arc<dyn Resource>| {
             let removes_content = !resource.is_wanted()
-                || resource.find_swept_folder().is_some()
-                || resource.exclusive_folder().is_some();
+                || find_swept_folder(&**resource).is_some()
+                || find_exclusive_folder(&**resource).is_some();
             removes_content && is_below(path, resource.name())
         };
         let is_unlisted = subject.as_str() == name_path_subject(path)

@@ -80,7 +80,8 @@ impl ResourceReaction<'_> {
         let owed = self.sites.iter().filter_map(|(m, resource)| {
             let recorded = || inputs.get(*m).and_then(|want| find_recorded_trigger(&***resource, want));
             let changed = || owned.find_foreign_change(&***resource, facts);
-            resource.pending_trigger(facts).or_else(recorded).or_else(changed).map(|(what, why)| (*m, what, why))
+            let pending = resource.as_triggered().and_then(|triggered| triggered.pending_trigger(facts));
+            pending.or_else(recorded).or_else(changed).map(|(what, why)| (*m, what, why))
         });
         owed.reduce(|first, other| if other.1 > first.1 { other } else { first })
     }
@@ -135,7 +136,7 @@ impl OwnedPaths {
 
     /// A restart if another person changed the unit file of a service since the service started.
     fn find_foreign_change(&self, resource: &dyn Resource, facts: &Facts) -> Option<(TriggerAction, String)> {
-        let (path, why) = resource.changed_unit_file(facts)?;
+        let (path, why) = resource.as_triggered()?.changed_unit_file(facts)?;
         let below = format!("{path}/");
         let is_owned =
             self.0.contains(&path) || self.0.range(below.clone()..).next().is_some_and(|own| own.starts_with(&below));
@@ -297,11 +298,13 @@ fn build_reaction_step(
     let present: Vec<ResourceChange> = own.map(|s| s.change.clone()).collect();
     let installs = |step: &OperationDraft| step.change.brings.iter().any(|one| matches!(one, Effect::NewPackage(_)));
     let is_after_install = || steps.iter().any(|step| Some(step.turn) <= last && installs(step));
-    let late = || resource.fire_after_install(what, facts, &present).filter(|_| is_after_install());
-    let mut change = resource.fire(what, facts, &present).or_else(late)?;
+    let triggered = resource.as_triggered()?;
+    let late = || triggered.fire_after_install(what, facts, &present).filter(|_| is_after_install());
+    let mut change = triggered.fire(what, facts, &present).or_else(late)?;
     if let Some(service) = &mut change.service {
         // Each declaration of the service contributes its part.
-        let others = reaction.sites.iter().filter_map(|(_, other)| other.fire(what, facts, &present)?.service);
+        let others =
+            reaction.sites.iter().filter_map(|(_, other)| other.as_triggered()?.fire(what, facts, &present)?.service);
         others.for_each(|other| service.add(other));
 
         // A rollback of the service also brings back the files that were removed for it.

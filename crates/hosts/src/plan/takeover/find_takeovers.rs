@@ -4,7 +4,7 @@ use super::Takeover;
 use crate::plan::{DesiredState, NodePlan, Operation};
 use crate::resource::node_memory::{ListState, ManagedList, NodeMemory};
 use crate::resource::originals::list_written_files;
-use crate::resource::{Facts, OperationVerb, PathClaim, Resource, ResourceId, ServiceSettings};
+use crate::resource::{Facts, OperationVerb, PathClaim, Resource, ResourceId, ServiceSettings, find_running_settings};
 use std::cell::LazyCell;
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,12 +35,13 @@ impl DesiredState {
     ) -> Option<Takeover> {
         let mut declarations: Vec<_> = self.resources().filter(|one| reaction.resources.contains(&one.id())).collect();
         // The module that knows the settings has the main files. Others only add a file of their own.
-        let is_main = |one: &&Arc<dyn Resource>| one.running_settings(facts).is_some_and(ServiceSettings::is_declared);
+        let is_main =
+            |one: &&Arc<dyn Resource>| find_running_settings(&***one, facts).is_some_and(ServiceSettings::is_declared);
         if declarations.iter().any(is_main) {
             declarations.retain(is_main);
         }
         let (service, settings) =
-            declarations.iter().find_map(|one| Some((one.normal_name(), one.running_settings(facts)?)))?;
+            declarations.iter().find_map(|one| Some((one.normal_name(), find_running_settings(&***one, facts)?)))?;
 
         let triggers: BTreeSet<&ResourceId> = reaction.triggered_by.iter().collect();
         let is_cause = |operation: &&Operation| operation.resources.iter().any(|id| triggers.contains(id));

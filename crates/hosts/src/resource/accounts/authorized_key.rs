@@ -2,7 +2,7 @@
 
 use super::key_removal;
 use super::keys_fact::{KeysFact, UserKeys, read_keys, request_keys};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -87,13 +87,9 @@ pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
     (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
 }
 
+impl_declared!(AuthorizedKeyResource, KIND.name);
+
 impl Resource for AuthorizedKeyResource {
-    common_methods!("authorized_key");
-
-    fn part_of(&self) -> Option<ResourceId> {
-        Some(user::to_user_id(&self.user))
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }
@@ -159,6 +155,16 @@ impl Resource for AuthorizedKeyResource {
         let lines = text.lines().filter(|line| !self.is_in(line)).chain(wanted_line);
         keys.content = Some(lines.flat_map(|line| [line, "\n"]).collect::<String>().into_bytes());
         facts.put(&self.request(), &KeysFact::Account(keys));
+    }
+
+    fn as_part(&self) -> Option<&dyn PartRules> {
+        Some(self)
+    }
+}
+
+impl PartRules for AuthorizedKeyResource {
+    fn part_of(&self) -> ResourceId {
+        user::to_user_id(&self.user)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::account_number::{read_account_id, warn_of_new_number};
 use super::owned_data::OwnedDataFact;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::{file_access, path};
 use crate::resource::*;
 use std::collections::BTreeSet;
@@ -116,13 +116,9 @@ pub fn check_account_name(from: &ResourceAttributes<'_>) -> Result<(), Problem> 
         .expected("expected at most 32 letters, digits, `_`, `-` and `.`, beginning with a letter"))
 }
 
+impl_declared!(GroupResource, KIND.name);
+
 impl Resource for GroupResource {
-    common_methods!("group");
-
-    fn request_owned_data(&self) -> Option<FactRequest> {
-        Some(OwnedDataFact::request(self))
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }
@@ -158,6 +154,16 @@ impl Resource for GroupResource {
             members: members.as_ref().map_or(found.members, |members| members.join(",")),
         };
         facts.put(&self.request(), &if ensure.is_present() { GroupFact::Present(entry) } else { GroupFact::Absent });
+    }
+
+    fn as_account(&self) -> Option<&dyn AccountRules> {
+        Some(self)
+    }
+}
+
+impl AccountRules for GroupResource {
+    fn request_owned_data(&self) -> FactRequest {
+        OwnedDataFact::request(self)
     }
 }
 

@@ -3,7 +3,7 @@
 use super::authorized_key::{build_key_name, find_key_user, parse_public_key};
 use super::keys_fact::{KeysFact, read_keys};
 use super::user;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub use super::keys_fact::request_keys;
@@ -31,19 +31,11 @@ pub fn list_keys(facts: &Facts, user: &str) -> Vec<(String, String)> {
     lines.filter_map(|line| Some((name_key(line)?, line.to_owned()))).collect()
 }
 
+impl_declared!(KeyRemoval, "authorized_key");
+
 impl Resource for KeyRemoval {
-    common_methods!("authorized_key");
-
-    fn part_of(&self) -> Option<ResourceId> {
-        Some(user::to_user_id(&self.user))
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         vec![request_keys(&self.user)]
-    }
-
-    fn find_containing_file(&self, facts: &Facts) -> Option<String> {
-        read_keys(facts, &self.user)?.find_file()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -69,6 +61,20 @@ impl Resource for KeyRemoval {
         if let Some(key) = self.find_key(facts) {
             key.simulate(facts);
         }
+    }
+
+    fn as_part(&self) -> Option<&dyn PartRules> {
+        Some(self)
+    }
+}
+
+impl PartRules for KeyRemoval {
+    fn part_of(&self) -> ResourceId {
+        user::to_user_id(&self.user)
+    }
+
+    fn find_containing_file(&self, facts: &Facts) -> Option<String> {
+        read_keys(facts, &self.user)?.find_file()
     }
 }
 

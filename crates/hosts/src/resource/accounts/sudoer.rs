@@ -4,7 +4,7 @@ use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::node_memory::{ListState, NodeMemory};
 use crate::resource::*;
-use crate::{file_content_methods, file_methods};
+use crate::{file_content_methods, impl_declared};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "sudoer",
@@ -114,8 +114,9 @@ fn find_free_user(rules: &str) -> Option<&str> {
     }
 }
 
+impl_declared!(SudoerResource, KIND.name, file.common);
+
 impl Resource for SudoerResource {
-    file_methods!("sudoer");
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {

@@ -8,7 +8,7 @@ use super::user_attributes::UserAttributes;
 use super::user_change::UserComparison;
 use super::user_fact::{Account, OwnKey, PasswdEntry, ShellFile, UserFact, UserState};
 use super::{authorized_key, group, key_removal};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::storage::mounts_below;
@@ -83,9 +83,9 @@ fn is_login_user(name: &str, ssh_user: &str) -> bool {
     name == ssh_user || name == "root"
 }
 
-impl Resource for UserResource {
-    common_methods!("user");
+impl_declared!(UserResource, KIND.name);
 
+impl Resource for UserResource {
     fn is_wanted(&self) -> bool {
         self.attributes.ensure.is_present()
     }
@@ -98,18 +98,6 @@ impl Resource for UserResource {
 
     fn tools(&self) -> Vec<&'static str> {
         if self.is_wanted() { Vec::new() } else { vec!["awk"] }
-    }
-
-    fn request_owned_data(&self) -> Option<FactRequest> {
-        Some(OwnedDataFact::request(self))
-    }
-
-    fn part_requests(&self) -> Vec<FactRequest> {
-        self.is_wanted().then(|| key_removal::request_keys(self.name())).into_iter().collect()
-    }
-
-    fn has_exclusive_keys(&self) -> bool {
-        self.is_wanted() && self.attributes.only_keys
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
@@ -130,25 +118,6 @@ impl Resource for UserResource {
             Problem::new(format!("user `{}` should have only the keys in the data, but {fault}", self.name()));
         let problem = path::add_place(self, problem.help("add these keys to the data, or remove them from that file"));
         Some(LastingDifference { problem, subjects: vec![self.name().to_owned()], ..LastingDifference::default() })
-    }
-
-    fn list_parts(&self, facts: &Facts) -> Vec<ResourceId> {
-        let keys = key_removal::list_keys(facts, self.name()).into_iter();
-        let keys = keys.map(|(name, _)| ResourceId::new(authorized_key::KIND.name, &name));
-        keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
-    }
-
-    fn list_login_parts(&self, facts: &Facts) -> Vec<ResourceId> {
-        if self.name() != facts.ssh_user {
-            return Vec::new();
-        }
-
-        // One of several keys may belong to someone else.
-        let mut parts: Vec<_> = files::file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
-        if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
-            parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
-        }
-        parts
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -197,6 +166,43 @@ impl Resource for UserResource {
             Ensure::Absent => UserState::Absent { old_home: String::new() },
         };
         facts.put(&self.request(), &UserFact { shell_file: self.is_wanted().then_some(ShellFile::Program), state });
+    }
+
+    fn as_account(&self) -> Option<&dyn AccountRules> {
+        Some(self)
+    }
+}
+
+impl AccountRules for UserResource {
+    fn request_owned_data(&self) -> FactRequest {
+        OwnedDataFact::request(self)
+    }
+
+    fn part_requests(&self) -> Vec<FactRequest> {
+        self.is_wanted().then(|| key_removal::request_keys(self.name())).into_iter().collect()
+    }
+
+    fn list_parts(&self, facts: &Facts) -> Vec<ResourceId> {
+        let keys = key_removal::list_keys(facts, self.name()).into_iter();
+        let keys = keys.map(|(name, _)| ResourceId::new(authorized_key::KIND.name, &name));
+        keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
+    }
+
+    fn list_login_parts(&self, facts: &Facts) -> Vec<ResourceId> {
+        if self.name() != facts.ssh_user {
+            return Vec::new();
+        }
+
+        // One of several keys may belong to someone else.
+        let mut parts: Vec<_> = files::file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
+        if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
+            parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
+        }
+        parts
+    }
+
+    fn has_exclusive_keys(&self) -> bool {
+        self.is_wanted() && self.attributes.only_keys
     }
 }
 

@@ -4,7 +4,7 @@ use super::command_settings::{CommandSettings, ScriptGuard};
 use super::script_failures::{find_interpreter, prepare_script};
 use super::script_lines::build_numbered_script;
 use super::unfinished_command::StartNote;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::services::job_user::{check_job_user, request_account};
 use crate::resource::*;
@@ -128,9 +128,9 @@ enum GuardVerdict {
     Later,
 }
 
-impl Resource for CommandResource {
-    common_methods!("command");
+impl_declared!(CommandResource, KIND.name);
 
+impl Resource for CommandResource {
     fn explain_drift(&self, _rest: &ResourceChange, _node: &str, is_done: bool) -> Option<DriftAdvice> {
         let note = match &self.attributes.creates {
             _ if !is_done => "the command was not needed when the plan was made, but it is needed now".to_owned(),
@@ -206,20 +206,6 @@ impl Resource for CommandResource {
         Ok(vec![change])
     }
 
-    fn triggers(&self) -> Vec<ResourceTrigger> {
-        let causes = self.attributes.triggered_by.iter().cloned();
-        causes.map(|on| ResourceTrigger { on, action: TriggerAction::Run }).collect()
-    }
-
-    fn fire(&self, what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        if what != TriggerAction::Run || !own_changes.is_empty() {
-            return None;
-        }
-        // The resource that triggers it changes earlier in the plan and may change the result of the guards, so the
-        // operation runs them itself.
-        self.change(if self.attributes.has_guard() { GuardVerdict::Later } else { GuardVerdict::Run })
-    }
-
     fn simulate(&self, facts: &mut Facts) {
         if let Some(creates) = &self.attributes.creates {
             path::simulate_state(facts, &path::request_path(creates, ContentDetail::Nothing), |state| {
@@ -234,6 +220,26 @@ impl Resource for CommandResource {
                 facts.put(&self.test(test), &TestFact { status: status.to_owned(), ..TestFact::default() });
             }
         }
+    }
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for CommandResource {
+    fn triggers(&self) -> Vec<ResourceTrigger> {
+        let causes = self.attributes.triggered_by.iter().cloned();
+        causes.map(|on| ResourceTrigger { on, action: TriggerAction::Run }).collect()
+    }
+
+    fn fire(&self, what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        if what != TriggerAction::Run || !own_changes.is_empty() {
+            return None;
+        }
+        // The resource that triggers it changes earlier in the plan and may change the result of the guards, so the
+        // operation runs them itself.
+        self.change(if self.attributes.has_guard() { GuardVerdict::Later } else { GuardVerdict::Run })
     }
 }
 

@@ -2,7 +2,7 @@
 
 use super::exclusive_attributes::check_exclusive;
 use super::probe::{PortOrPath, Probe, ProbeAttributes};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::shell;
@@ -138,9 +138,9 @@ impl HealthProbe {
     }
 }
 
-impl Resource for HealthCheckResource {
-    common_methods!("health_check");
+impl_declared!(HealthCheckResource, KIND.name);
 
+impl Resource for HealthCheckResource {
     fn requests(&self) -> Vec<FactRequest> {
         Vec::new()
     }
@@ -157,9 +157,10 @@ impl Resource for HealthCheckResource {
         Ok(Vec::new())
     }
 
-    fn health_settings(&self) -> Option<&HealthSettings> {
-        Some(&self.settings)
-    }
-
     fn simulate(&self, _facts: &mut Facts) {}
+}
+
+/// For a health check: its question to the node.
+pub fn find_health_settings(resource: &dyn Resource) -> Option<&HealthSettings> {
+    Some(&resource.downcast::<HealthCheckResource>()?.settings)
 }

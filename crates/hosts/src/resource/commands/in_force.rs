@@ -2,7 +2,7 @@
 
 use super::command_settings::ScriptGuard;
 use super::exclusive_attributes::check_exclusive;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::add_place;
 use crate::resource::*;
 use suil_base::core::{ProblemSubject, problem::ProblemKind, shell};
@@ -117,9 +117,9 @@ impl AttributeValue for ExpectedValues {
     }
 }
 
-impl Resource for InForceResource {
-    common_methods!("in_force");
+impl_declared!(InForceResource, KIND.name);
 
+impl Resource for InForceResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -4,7 +4,7 @@ use crate::resource::node_memory::build_node_key;
 use crate::resource::{FactRequest, Facts, Fields, OperationAttempts};
 use suil_base::core::shell;
 
-pub const FACT: &str = "unfinished";
+const FACT: &str = "unfinished";
 const USUAL_MINUTES: u64 = 30;
 
 #[derive(Fields)]
@@ -28,7 +28,8 @@ impl StartNote {
         let key = build_node_key(creates);
         let minutes = attempts.timeout.map_or(USUAL_MINUTES, |timeout| timeout.as_secs().div_ceil(60));
         StartNote {
-            request: FactRequest::typed::<UnfinishedFact>(FACT, [key.as_str(), creates, &minutes.to_string()]),
+            request: FactRequest::typed::<UnfinishedFact>(FACT, [key.as_str(), creates, &minutes.to_string()])
+                .outside_state(),
             key,
         }
     }

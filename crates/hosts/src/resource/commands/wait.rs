@@ -1,7 +1,7 @@
 //! `wait`: waits for a port, a path, an answer or a command after the resources that it needs have changed.
 
 use super::probe::Probe;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
@@ -59,9 +59,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(WaitResource { common, condition }))
 }
 
-impl Resource for WaitResource {
-    common_methods!("wait");
+impl_declared!(WaitResource, KIND.name);
 
+impl Resource for WaitResource {
     fn requests(&self) -> Vec<FactRequest> {
         Vec::new()
     }
@@ -75,6 +75,14 @@ impl Resource for WaitResource {
         Ok(Vec::new())
     }
 
+    fn simulate(&self, _facts: &mut Facts) {}
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for WaitResource {
     fn triggers(&self) -> Vec<ResourceTrigger> {
         self.common.needs.iter().map(|on| ResourceTrigger { on: on.clone(), action: TriggerAction::Run }).collect()
     }
@@ -94,6 +102,4 @@ impl Resource for WaitResource {
             ..ResourceChange::default()
         })
     }
-
-    fn simulate(&self, _facts: &mut Facts) {}
 }

@@ -2,7 +2,7 @@
 
 use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};
 use super::sql_answer::{QueryState, SqlAnswer, SqlRow, show_steps};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::collections::BTreeSet;
 
@@ -132,9 +132,9 @@ pub fn is_database_found(facts: &Facts, request: &FactRequest) -> bool {
     facts.read(request).is_ok_and(|fact: DatabaseFact| fact.settings.0.is_some())
 }
 
-impl Resource for DatabaseResource {
-    common_methods!("database");
+impl_declared!(DatabaseResource, KIND.name);
 
+impl Resource for DatabaseResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request(), self.request_inside()]
     }

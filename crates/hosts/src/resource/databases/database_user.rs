@@ -7,7 +7,7 @@ use super::grant_entries::{to_grant_entry, to_scope_entry};
 use super::mariadb_user;
 use super::password_verifier::{StoredPassword, build_new_scram_verifier};
 use super::sql_answer::{SqlAnswer, SqlRow};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::revocations::OLD_PASSWORD;
 use crate::resource::*;
@@ -132,9 +132,9 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     }
 }
 
-impl Resource for DatabaseUserResource {
-    common_methods!("database_user");
+impl_declared!(DatabaseUserResource, KIND.name);
 
+impl Resource for DatabaseUserResource {
     fn requests(&self) -> Vec<FactRequest> {
         let machine = self.attributes.password.as_ref().map(|_| request_machine());
         [self.request()].into_iter().chain(machine).collect()

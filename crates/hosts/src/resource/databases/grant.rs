@@ -8,7 +8,7 @@ use super::grant_entries::{ON, WHOLE, to_grant_entry, to_scope_entry};
 use super::mariadb_grant;
 use super::postgresql_grant::{self, EVERYONE};
 use super::sql_answer::{SqlAnswer, expect_creation, show_steps};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -52,25 +52,11 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     build_absent(KIND.name, id.name(), [("server", server), ("to", to), ("on", on)])
 }
 
-impl Resource for GrantResource {
-    common_methods!("grant");
+impl_declared!(GrantResource, KIND.name);
 
+impl Resource for GrantResource {
     fn list_entry(&self) -> ResourceId {
         to_grant_entry(&self.grant.attributes.to, &self.grant.attributes.on)
-    }
-
-    fn scope_entry(&self) -> Option<ResourceId> {
-        let GrantAttributes { on, to, ensure, .. } = &self.grant.attributes;
-        (ensure.is_present() || self.grant.spared.is_some()).then(|| to_scope_entry(to, on))
-    }
-
-    fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
-        let entry = Some(self.list_entry()).filter(|entry| *entry != self.id())?;
-        let grants = declared.iter().filter_map(|(_, resource)| resource.downcast::<GrantResource>());
-        let sharing = grants.filter(|other| other.is_wanted() && other.list_entry() == entry);
-
-        let spared = Some(sharing.map(|other| other.grant.attributes.clone()).collect());
-        Some(Arc::new(GrantResource { common: self.common.clone(), grant: Grant { spared, ..self.grant.clone() } }))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -128,6 +114,26 @@ impl Resource for GrantResource {
     fn simulate(&self, facts: &mut Facts) {
         let granted = if self.is_wanted() { SqlFlag::True } else { SqlFlag::False };
         facts.put(&self.request(), &GrantFact { granted, ..GrantFact::default() });
+    }
+
+    fn as_scoped(&self) -> Option<&dyn ScopeRules> {
+        Some(self)
+    }
+}
+
+impl ScopeRules for GrantResource {
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let GrantAttributes { on, to, ensure, .. } = &self.grant.attributes;
+        (ensure.is_present() || self.grant.spared.is_some()).then(|| to_scope_entry(to, on))
+    }
+
+    fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
+        let entry = Some(self.list_entry()).filter(|entry| *entry != self.id())?;
+        let grants = declared.iter().filter_map(|(_, resource)| resource.downcast::<GrantResource>());
+        let sharing = grants.filter(|other| other.is_wanted() && other.list_entry() == entry);
+
+        let spared = Some(sharing.map(|other| other.grant.attributes.clone()).collect());
+        Some(Arc::new(GrantResource { common: self.common.clone(), grant: Grant { spared, ..self.grant.clone() } }))
     }
 }
 

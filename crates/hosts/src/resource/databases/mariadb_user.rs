@@ -4,7 +4,7 @@ use super::database_server::{DatabaseServer, check_host, check_sql_name, fill_qu
 use super::database_user_attributes::{DatabaseUserAttributes, LOCALHOST};
 use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use super::sql_answer::{SqlAnswer, SqlRow};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::revocations::OLD_PASSWORD;
 use crate::resource::*;
 use std::collections::BTreeSet;
@@ -113,9 +113,9 @@ pub fn build(from: &ResourceAttributes<'_>, mut attributes: DatabaseUserAttribut
     Ok(Arc::new(MariaDbUser { common, user: from.name.to_owned(), host, attributes }))
 }
 
-impl Resource for MariaDbUser {
-    common_methods!("database_user");
+impl_declared!(MariaDbUser, "database_user");
 
+impl Resource for MariaDbUser {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -5,7 +5,7 @@ use super::archive_attributes::{ArchiveAttributes, ArchiveSource};
 use super::checkout_fact::FolderState;
 use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::file;
 use crate::resource::files::folder_content::PathList;
 use crate::resource::storage::mounts_below;
@@ -29,7 +29,7 @@ pub const KIND: ResourceKind = ResourceKind {
 };
 
 /// The request for the paths in it that were added or changed.
-pub const ADDITIONS_FACT: &str = "archive_additions";
+const ADDITIONS_FACT: &str = "archive_additions";
 
 const NAMED_PATHS: usize = 5;
 
@@ -62,9 +62,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(ArchiveResource { common: from.common(path)?, attributes, source, sha256 }))
 }
 
-impl Resource for ArchiveResource {
-    common_methods!("archive");
+impl_declared!(ArchiveResource, KIND.name);
 
+impl Resource for ArchiveResource {
     fn requests(&self) -> Vec<FactRequest> {
         let by_node = matches!(self.source, ArchiveSource::Url(_));
         let of_folder = [self.request(), self.request_additions(), mounts_below::request_mounts(self.name())];
@@ -101,11 +101,6 @@ impl Resource for ArchiveResource {
         KIND.tools.iter().chain(self.source.list_unpackers()).copied().collect()
     }
 
-    fn scope_entry(&self) -> Option<ResourceId> {
-        let ArchiveSource::Url(url) = &self.source else { return None };
-        Some(to_address_entry(self, url, Some(&self.sha256)))
-    }
-
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((self.name(), PathClaim::Whole))
     }
@@ -113,6 +108,17 @@ impl Resource for ArchiveResource {
     fn simulate(&self, facts: &mut Facts) {
         let fact = ArchiveFact { state: FolderState::Full, mark: self.mark(), accounts: String::new() };
         facts.put(&self.request(), &fact);
+    }
+
+    fn as_scoped(&self) -> Option<&dyn ScopeRules> {
+        Some(self)
+    }
+}
+
+impl ScopeRules for ArchiveResource {
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let ArchiveSource::Url(url) = &self.source else { return None };
+        Some(to_address_entry(self, url, Some(&self.sha256)))
     }
 }
 
@@ -212,7 +218,7 @@ impl ArchiveResource {
     }
 
     fn request_additions(&self) -> FactRequest {
-        FactRequest::typed::<PathList>(ADDITIONS_FACT, [self.name()])
+        FactRequest::typed::<PathList>(ADDITIONS_FACT, [self.name()]).outside_state()
     }
 
     /// The owner and group with which this archive has the mark on the node. The mark has only a digest of them, so this tries the

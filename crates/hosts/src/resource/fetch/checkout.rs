@@ -3,7 +3,7 @@
 
 use super::checkout_attributes::CheckoutAttributes;
 use super::checkout_fact::{CheckoutFact, FolderState, Git, GitClone, LocalRefs};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::other_writer;
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
@@ -75,9 +75,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(CheckoutResource { attributes: CheckoutAttributes::read(from)?, common: from.common(path)? }))
 }
 
-impl Resource for CheckoutResource {
-    common_methods!("checkout");
+impl_declared!(CheckoutResource, KIND.name);
 
+impl Resource for CheckoutResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request(), mounts_below::request_inner_mounts(self.name())]
     }
@@ -135,21 +135,6 @@ impl Resource for CheckoutResource {
         Ok(vec![ResourceChange { action: self.build_action(script, &commit), ..change }])
     }
 
-    fn find_wanted_commit(&self, facts: &Facts) -> Option<String> {
-        let fact: CheckoutFact = facts.read(&self.request()).ok()?;
-        self.find_commit(facts, fact.find_local_refs(), false).ok()
-    }
-
-    fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
-        let Ok(fact) = facts.read::<CheckoutFact>(&self.request()) else { return Vec::new() };
-        let find_path = |change: &String| {
-            let (state, name) = change.split_at_checked(3)?;
-            let is_edit = state.chars().all(|letter| " AMDT".contains(letter)) && !name.contains('\\');
-            is_edit.then(|| format!("{}/{}", self.name(), name.trim_matches('"')))
-        };
-        fact.read_clone().changes.iter().take(MOST_EDITS).filter_map(find_path).collect()
-    }
-
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((self.name(), PathClaim::Whole))
     }
@@ -168,6 +153,27 @@ impl Resource for CheckoutResource {
             writer: None,
         };
         facts.put(&self.request(), &fact);
+    }
+
+    fn as_checkout(&self) -> Option<&dyn CheckoutRules> {
+        Some(self)
+    }
+}
+
+impl CheckoutRules for CheckoutResource {
+    fn find_wanted_commit(&self, facts: &Facts) -> Option<String> {
+        let fact: CheckoutFact = facts.read(&self.request()).ok()?;
+        self.find_commit(facts, fact.find_local_refs(), false).ok()
+    }
+
+    fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
+        let Ok(fact) = facts.read::<CheckoutFact>(&self.request()) else { return Vec::new() };
+        let find_path = |change: &String| {
+            let (state, name) = change.split_at_checked(3)?;
+            let is_edit = state.chars().all(|letter| " AMDT".contains(letter)) && !name.contains('\\');
+            is_edit.then(|| format!("{}/{}", self.name(), name.trim_matches('"')))
+        };
+        fact.read_clone().changes.iter().take(MOST_EDITS).filter_map(find_path).collect()
     }
 }
 

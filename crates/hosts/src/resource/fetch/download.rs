@@ -2,7 +2,7 @@
 
 use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source::{self, ControlDownload};
-use crate::file_methods;
+use crate::impl_declared;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::files::path::{self, PathState};
@@ -90,9 +90,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(DownloadResource { file, source, via }))
 }
 
-impl Resource for DownloadResource {
-    file_methods!("download");
+impl_declared!(DownloadResource, KIND.name, file.common);
 
+impl Resource for DownloadResource {
     fn requests(&self) -> Vec<FactRequest> {
         let mut requests = self.file.requests();
         requests.extend((self.via == Via::Node && self.source.is_some()).then(web_source::request_downloader));
@@ -144,17 +144,23 @@ impl Resource for DownloadResource {
         Some(Arc::new(DownloadResource { file, source: self.source.clone(), via: self.via }))
     }
 
-    fn scope_entry(&self) -> Option<ResourceId> {
-        let source = self.source.as_ref()?;
-        Some(to_address_entry(self, &source.url, source.sha256.as_deref()))
-    }
-
     fn claim(&self) -> Option<(&str, PathClaim)> {
         self.file.claim()
     }
 
     fn simulate(&self, facts: &mut Facts) {
         self.file.simulate(facts);
+    }
+
+    fn as_scoped(&self) -> Option<&dyn ScopeRules> {
+        Some(self)
+    }
+}
+
+impl ScopeRules for DownloadResource {
+    fn scope_entry(&self) -> Option<ResourceId> {
+        let source = self.source.as_ref()?;
+        Some(to_address_entry(self, &source.url, source.sha256.as_deref()))
     }
 }
 

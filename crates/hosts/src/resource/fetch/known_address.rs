@@ -4,7 +4,7 @@
 //! `-` for a trusted download.
 
 use crate::resource::node_memory::NodeMemory;
-use crate::resource::{Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, Undo};
+use crate::resource::{Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, ScopeRules, Undo};
 use suil_base::core::{digest, shell};
 
 const ENTRY: &str = "address";
@@ -63,7 +63,7 @@ impl KnownAddresses {
         }
 
         let has_changed = !entries.is_empty() && !has_present;
-        entries.retain(|entry| Some(entry) != resource.scope_entry().as_ref());
+        entries.retain(|entry| Some(entry) != resource.as_scoped().and_then(ScopeRules::scope_entry).as_ref());
         KnownAddresses { has_changed, outdated: entries }
     }
 

@@ -2,7 +2,7 @@
 //! new target and the one before it stay. `collector/fetch/facts/releases.sh` decides what a release is.
 
 use super::release::{find_release_path, find_release_source};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
@@ -60,13 +60,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(OldReleases { common: from.common(path)?, current, repo: repo.unwrap_or("-".to_owned()) }))
 }
 
+impl_declared!(OldReleases, KIND.name);
+
 impl Resource for OldReleases {
-    common_methods!("old_releases");
-
-    fn find_swept_folder(&self) -> Option<&str> {
-        Some(self.name())
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }
@@ -119,6 +115,11 @@ impl Resource for OldReleases {
     fn simulate(&self, facts: &mut Facts) {
         facts.put(&self.request(), &OldReleasesFact::default());
     }
+}
+
+/// The folder whose entries `resource` removes once nothing uses them. Their removal therefore triggers nothing.
+pub fn find_swept_folder(resource: &dyn Resource) -> Option<&str> {
+    Some(resource.downcast::<OldReleases>()?.name())
 }
 
 impl OldReleases {

@@ -2,7 +2,7 @@
 //! release that is serving. A `link` with the attribute `release` switches to it.
 
 use super::checkout;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::commands::command_settings::{CommandEnvironment, read_timeout, read_user};
 use crate::resource::commands::script_failures::prepare_script;
 use crate::resource::files::path;
@@ -132,9 +132,9 @@ pub fn find_release_source<'f>(facts: &'f Facts, folder: &str) -> Option<&'f Str
     facts.find(KIND.name, folder)?.0.args.get(1)
 }
 
-impl Resource for ReleaseResource {
-    common_methods!("release");
+impl_declared!(ReleaseResource, KIND.name);
 
+impl Resource for ReleaseResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request(), request_account(self.user())]
     }
@@ -182,11 +182,6 @@ impl Resource for ReleaseResource {
         Ok(changes)
     }
 
-    fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
-        let edited = facts.read(&self.request()).ok().and_then(|fact: ReleaseFact| fact.edited);
-        edited.iter().flatten().map(|name| format!("{}/current/{name}", self.name())).collect()
-    }
-
     fn simulate(&self, facts: &mut Facts) {
         // The path of the release needs an answer.
         facts.simulate(&self.request(), |_: &mut ReleaseFact| ());
@@ -197,6 +192,17 @@ impl Resource for ReleaseResource {
             fact.built = vec![name.to_owned()];
             fact.migrated = vec![name.to_owned()];
         });
+    }
+
+    fn as_checkout(&self) -> Option<&dyn CheckoutRules> {
+        Some(self)
+    }
+}
+
+impl CheckoutRules for ReleaseResource {
+    fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
+        let edited = facts.read(&self.request()).ok().and_then(|fact: ReleaseFact| fact.edited);
+        edited.iter().flatten().map(|name| format!("{}/current/{name}", self.name())).collect()
     }
 }
 

@@ -1,7 +1,7 @@
 //! `acl`: the rights of one user or group in the access control list of a file or a folder. Other entries stay.
 
 use super::path::{self, ContentDetail, PathState, PathType};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -126,9 +126,9 @@ fn format_rights(rights: u32) -> String {
     LETTERS.iter().map(|(letter, bit)| if rights & bit == 0 { '-' } else { *letter }).collect()
 }
 
-impl Resource for AclResource {
-    common_methods!("acl");
+impl_declared!(AclResource, KIND.name);
 
+impl Resource for AclResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request_path(), self.request()]
     }

@@ -4,7 +4,7 @@ use super::edit_attributes::{CommentSign, EditOptions, InsertAt};
 use super::file_edit::{
     ContentRewrite, FileEdit, build_line, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
 };
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::borrow::Cow;
 use suil_base::core::shell;
@@ -35,9 +35,9 @@ struct BlockAttributes {
 }
 
 #[derive(Debug)]
-struct BlockResource {
+pub(super) struct BlockResource {
     common: CommonAttributes,
-    edit: FileEdit,
+    pub(super) edit: FileEdit,
     attributes: BlockAttributes,
     /// The two marker comments.
     begin: String,
@@ -77,8 +77,9 @@ fn find_lines(lines: &[Cow<'_, [u8]>], text: &str) -> Vec<usize> {
     matches.map(|(position, _)| position).collect()
 }
 
+impl_declared!(BlockResource, KIND.name);
+
 impl Resource for BlockResource {
-    common_methods!("block");
     edit_methods!();
 
     fn wanted(&self) -> PlainValue {

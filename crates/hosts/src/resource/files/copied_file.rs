@@ -2,7 +2,7 @@
 
 use super::file::FileResource;
 use super::path::{self, ContentDetail, PathState, PathType};
-use crate::file_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::path::PathBuf;
 use suil_base::core::shell;
@@ -33,9 +33,9 @@ pub fn build(from: &ResourceAttributes<'_>, source: &str, file: FileResource) ->
     Ok(Arc::new(CopiedFile { file, source }))
 }
 
-impl Resource for CopiedFile {
-    file_methods!("file");
+impl_declared!(CopiedFile, "file", file.common);
 
+impl Resource for CopiedFile {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request(), path::request_parent(&self.file.path), self.source_request()]
     }
@@ -70,10 +70,6 @@ impl Resource for CopiedFile {
         Ok(changes)
     }
 
-    fn has_source_on_node(&self) -> bool {
-        !self.file.keep
-    }
-
     fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
         Some(Arc::new(CopiedFile { file: self.file.limit_access()?, source: self.source.clone() }))
     }
@@ -86,6 +82,11 @@ impl Resource for CopiedFile {
         let source: PathState = facts.read(&self.source_request()).unwrap_or_default();
         self.with_content(source.size, source.sha256).simulate(facts);
     }
+}
+
+/// True if the desired state is read from the node, where an operation of any module may change it.
+pub fn has_source_on_node(resource: &dyn Resource) -> bool {
+    resource.downcast::<CopiedFile>().is_some_and(|copy| !copy.file.keep)
 }
 
 impl CopiedFile {

@@ -6,7 +6,7 @@ use super::file::FileResource;
 use super::file_access::DesiredAccess;
 use super::folder_content::{ExclusiveFolder, PathList};
 use super::path::{self, ContentDetail, PathState, PathType};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::storage::mounts_below;
 use crate::resource::*;
@@ -52,7 +52,7 @@ struct DirectoryAttributes {
 
 const DEFAULT_MODE: u32 = 0o755;
 
-pub const ENTRIES_FACT: &str = "folder_entries";
+const ENTRIES_FACT: &str = "folder_entries";
 
 #[derive(Debug)]
 pub(super) struct DirectoryResource {
@@ -139,9 +139,9 @@ fn is_top_level(path: &str) -> bool {
     path::parent_folder(path) == "/"
 }
 
-impl Resource for DirectoryResource {
-    common_methods!("directory");
+impl_declared!(DirectoryResource, KIND.name);
 
+impl Resource for DirectoryResource {
     fn requests(&self) -> Vec<FactRequest> {
         let below = self.below.iter().map(AccessBelow::request);
         let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
@@ -189,10 +189,6 @@ impl Resource for DirectoryResource {
         }
     }
 
-    fn exclusive_folder(&self) -> Option<&ExclusiveFolder> {
-        self.only.as_ref()
-    }
-
     fn claim(&self) -> Option<(&str, PathClaim)> {
         Some((self.name(), PathClaim::Whole))
     }
@@ -217,6 +213,11 @@ impl Resource for DirectoryResource {
         }
         path::simulate_state(facts, &self.request(), |state| self.access.simulate(state, PathType::Directory));
     }
+}
+
+/// For a directory: the folder that may contain only the paths of some resources.
+pub fn find_exclusive_folder(resource: &dyn Resource) -> Option<&ExclusiveFolder> {
+    resource.downcast::<DirectoryResource>()?.only.as_ref()
 }
 
 /// The common part of the changes that create a folder or its parents.
@@ -314,7 +315,7 @@ impl DirectoryResource {
     }
 
     fn request_entries(&self) -> FactRequest {
-        FactRequest::typed::<PathList>(ENTRIES_FACT, [self.name()])
+        FactRequest::typed::<PathList>(ENTRIES_FACT, [self.name()]).outside_state()
     }
 
     /// The parent folders that are created if they are missing.

@@ -55,27 +55,17 @@ pub struct FileResource {
     pub write_words: String,
 }
 
-impl Resource for FileResource {
+impl Declared for FileResource {
     fn kind(&self) -> &'static str {
         self.kind
     }
 
-    fn name(&self) -> &str {
-        &self.common.name
+    fn common(&self) -> &CommonAttributes {
+        &self.common
     }
+}
 
-    fn place(&self) -> Option<Place> {
-        self.common.place
-    }
-
-    fn needs(&self) -> Vec<ResourceId> {
-        self.common.needs.clone()
-    }
-
-    fn declaration(&self) -> &ResourceDeclaration {
-        &self.common.declaration
-    }
-
+impl Resource for FileResource {
     fn requests(&self) -> Vec<FactRequest> {
         let folder = path::request_parent(&self.path);
         let of_directory = self.directory.iter().flat_map(|directory| directory.requests());

@@ -1,9 +1,13 @@
 //! Edits in a file that others edit as well. Its owner, its mode and the rest of its content do not change.
 
+use super::block::BlockResource;
 use super::edit_attributes::EditOptions;
 use super::file::{build_staging_script, build_validation_script, decode_text};
 use super::file_access::{self, DesiredAccess};
+use super::line::LineResource;
 use super::path::{self, ContentDetail, PathState, PathType};
+use super::replace::ReplaceResource;
+use super::setting::SettingResource;
 use crate::resource::*;
 use std::borrow::Cow;
 use suil_base::core::{CollectMap, shell};
@@ -43,10 +47,6 @@ macro_rules! edit_methods {
             self.edit.compare(self, facts, plan, force)
         }
 
-        fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
-            Some((&self.edit, self))
-        }
-
         fn claim(&self) -> Option<(&str, PathClaim)> {
             Some((&self.edit.path, PathClaim::Part))
         }
@@ -57,6 +57,25 @@ macro_rules! edit_methods {
     };
 }
 pub(super) use edit_methods;
+
+/// For an edit of a file: the file, and the change of its text.
+pub fn find_edit(resource: &dyn Resource) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+    if let Some(line) = resource.downcast::<LineResource>() {
+        Some((&line.edit, line))
+    } else if let Some(block) = resource.downcast::<BlockResource>() {
+        Some((&block.edit, block))
+    } else if let Some(setting) = resource.downcast::<SettingResource>() {
+        Some((&setting.edit, setting))
+    } else {
+        let replace = resource.downcast::<ReplaceResource>()?;
+        Some((&replace.edit, replace))
+    }
+}
+
+/// True for a `line`, a `block`, a `setting` or a `replace`.
+pub fn is_edit(resource: &dyn Resource) -> bool {
+    find_edit(resource).is_some()
+}
 
 /// The common part of `line`, `block`, `setting` and `replace`.
 #[derive(Clone, Debug)]

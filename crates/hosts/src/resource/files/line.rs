@@ -4,7 +4,7 @@ use super::edit_attributes::{EditOptions, InsertAt};
 use super::file_edit::{
     ContentRewrite, FileEdit, build_line, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
 };
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use regex::bytes::Regex;
 use std::borrow::Cow;
@@ -37,9 +37,9 @@ struct LineAttributes {
 /// follows later. If no line matches, it is added after the last line that matches `after`, or at the start or the end.
 /// With `ensure = "absent"`, all matching lines are removed.
 #[derive(Debug)]
-struct LineResource {
+pub(super) struct LineResource {
     common: CommonAttributes,
-    edit: FileEdit,
+    pub(super) edit: FileEdit,
     attributes: LineAttributes,
 }
 
@@ -60,8 +60,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(LineResource { common: from.common(format!("{}: {key}", edit.path))?, edit, attributes }))
 }
 
+impl_declared!(LineResource, KIND.name);
+
 impl Resource for LineResource {
-    common_methods!("line");
     edit_methods!();
 
     fn wanted(&self) -> PlainValue {

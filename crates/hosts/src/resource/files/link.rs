@@ -2,7 +2,7 @@
 
 use super::file_access;
 use super::path::{self, ContentDetail, PathState, PathType};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::fetch::release;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -71,9 +71,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(LinkResource { target, common }))
 }
 
-impl Resource for LinkResource {
-    common_methods!("link");
+impl_declared!(LinkResource, KIND.name);
 
+impl Resource for LinkResource {
     fn requests(&self) -> Vec<FactRequest> {
         // The target decides whether files may be created through the link.
         let target =

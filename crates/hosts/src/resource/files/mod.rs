@@ -4,7 +4,7 @@ mod access_below;
 mod access_paths;
 pub(super) mod acl;
 pub(super) mod block;
-mod copied_file;
+pub(super) mod copied_file;
 pub(crate) mod directory;
 mod edit_attributes;
 pub(crate) mod file;

@@ -1,6 +1,7 @@
 //! Finds resources that exclude each other.
 
-use super::directory::DirectoryResource;
+use super::directory::{DirectoryResource, find_exclusive_folder};
+use super::file_edit::is_edit;
 use super::path;
 use crate::resource::{PathClaim, Resource};
 use std::collections::BTreeMap;
@@ -15,7 +16,7 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
     let mut exclusive = Vec::new();
     let resources: Vec<&Arc<dyn Resource>> = resources.into_iter().collect();
     for resource in &resources {
-        exclusive.extend(resource.exclusive_folder().map(|folder| (resource, folder)));
+        exclusive.extend(find_exclusive_folder(&***resource).map(|folder| (resource, folder)));
         if let Some((path, claim)) = resource.claim() {
             by_path.entry(path).or_default().push((resource.as_ref(), claim));
         }
@@ -82,7 +83,7 @@ fn is_file_mode(folder: &PlainValue, file: &PlainValue) -> bool {
 fn conflict_problem(whole: &dyn Resource, other: &dyn Resource) -> Problem {
     let mut problem = Problem::new(format!("`{}` and `{}` would undo each other", whole.id(), other.id()))
         .expected("expected one resource that owns the path");
-    if other.as_edit().is_some() {
+    if is_edit(other) {
         problem = problem.help("make this edit in the content or the template of the file instead");
     }
     if let Some(place) = whole.place() {

@@ -2,7 +2,7 @@
 
 use super::edit_attributes::{EditOptions, FileValidation, build_regex};
 use super::file_edit::{ContentRewrite, FileEdit, declare_edit_kind, edit_methods};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use regex::bytes::{Captures, Regex, RegexBuilder};
 use suil_base::core::shell;
@@ -32,9 +32,9 @@ struct ReplaceAttributes {
 }
 
 #[derive(Debug)]
-struct ReplaceResource {
+pub(super) struct ReplaceResource {
     common: CommonAttributes,
-    edit: FileEdit,
+    pub(super) edit: FileEdit,
     pattern: Regex,
     /// The replacement as it was written.
     text: String,
@@ -113,8 +113,9 @@ fn parse_replacement(text: &str) -> Vec<ReplacementPart> {
     parts
 }
 
+impl_declared!(ReplaceResource, KIND.name);
+
 impl Resource for ReplaceResource {
-    common_methods!("replace");
     edit_methods!();
 
     fn wanted(&self) -> PlainValue {

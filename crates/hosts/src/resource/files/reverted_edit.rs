@@ -1,6 +1,6 @@
 //! Takes back an edit that has left the data. Only the lines that the edit has changed return, so all other changes of the file stay.
 
-use super::file_edit::{ContentRewrite, FileEdit, join_lines, split_lines, trim_line_end};
+use super::file_edit::{ContentRewrite, FileEdit, find_edit, join_lines, split_lines, trim_line_end};
 use super::path::{self, PathState, PathType};
 use crate::resource::*;
 use crate::resource::{node_memory::NodeMemory, node_text::redact::HIDDEN};
@@ -10,6 +10,7 @@ use suil_base::core::differences::diff_items;
 
 #[derive(Debug)]
 pub struct RevertedEdit {
+    common: CommonAttributes,
     edit: Arc<dyn Resource>,
     file: FileEdit,
     /// The file from before the first edit, and the same text with the edit.
@@ -55,9 +56,10 @@ fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Opt
 impl RevertedEdit {
     /// Returns `None` if the edit does not fit the earlier text.
     pub fn new(edit: Arc<dyn Resource>, before: &[u8], removes_empty_file: bool) -> Option<RevertedEdit> {
-        let (file, rewrite) = edit.as_edit()?;
+        let (file, rewrite) = find_edit(&*edit)?;
         let (file, after) = (file.clone(), rewrite.rewrite(before).ok()?);
-        Some(RevertedEdit { edit, file, before: before.to_vec(), after, removes_empty_file })
+        let common = CommonAttributes { place: None, needs: Vec::new(), ..edit.common().clone() };
+        Some(RevertedEdit { common, edit, file, before: before.to_vec(), after, removes_empty_file })
     }
 
     /// True if the edit has removed lines with `ensure: absent`.
@@ -66,7 +68,7 @@ impl RevertedEdit {
     }
 
     pub fn judge(&self, now: &[u8]) -> EditState {
-        let Some(Ok(edited_again)) = self.edit.as_edit().map(|(_, edit)| edit.rewrite(now)) else {
+        let Some(Ok(edited_again)) = find_edit(&*self.edit).map(|(_, edit)| edit.rewrite(now)) else {
             return EditState::ChangedOnNode;
         };
         if self.before == self.after {
@@ -100,7 +102,7 @@ impl RevertedEdit {
             };
 
             // The edit may have added the header of a section, which later lines need.
-            if old.is_empty() && self.edit.as_edit()?.1.adds_header() {
+            if old.is_empty() && find_edit(&*self.edit)?.1.adds_header() {
                 let last = *added.last()?;
                 let next = lines.iter().skip(last + 1).map(|line| line.trim_ascii()).find(|line| !line.is_empty());
                 let has_neighbour = next.is_some_and(|line| !line.starts_with(b"["));
@@ -130,7 +132,7 @@ impl RevertedEdit {
             _ => return None,
         };
 
-        Some(format_entry(&self.id(), &self.edit.as_edit()?.1.describe_reversal(earlier)?))
+        Some(format_entry(&self.id(), &find_edit(&*self.edit)?.1.describe_reversal(earlier)?))
     }
 }
 
@@ -173,23 +175,17 @@ impl ContentRewrite for RevertedEdit {
     }
 }
 
-impl Resource for RevertedEdit {
+impl Declared for RevertedEdit {
     fn kind(&self) -> &'static str {
         self.edit.kind()
     }
 
-    fn name(&self) -> &str {
-        self.edit.name()
+    fn common(&self) -> &CommonAttributes {
+        &self.common
     }
+}
 
-    fn place(&self) -> Option<Place> {
-        None
-    }
-
-    fn declaration(&self) -> &ResourceDeclaration {
-        self.edit.declaration()
-    }
-
+impl Resource for RevertedEdit {
     fn requests(&self) -> Vec<FactRequest> {
         self.file.requests()
     }

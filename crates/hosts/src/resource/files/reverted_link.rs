@@ -2,7 +2,7 @@
 
 use super::link::KIND;
 use super::path::{self, ContentDetail, PathState, PathType};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -26,9 +26,9 @@ impl RevertedLink {
     }
 }
 
-impl Resource for RevertedLink {
-    common_methods!(KIND.name);
+impl_declared!(RevertedLink, KIND.name);
 
+impl Resource for RevertedLink {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -5,7 +5,7 @@ use super::file_edit::{
     ContentRewrite, FileEdit, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
 };
 use super::setting_separator::{AUTOMATIC, find_separator, is_read_by_shell};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::borrow::Cow;
 use suil_base::core::shell;
@@ -42,9 +42,9 @@ struct SettingAttributes {
 /// The last line that sets the key is changed. Without such a line, a commented default is replaced, or else the setting
 /// is added at the end of its section. `with_setting` in `files/edit.sh` has the same rules.
 #[derive(Clone, Debug)]
-struct SettingResource {
+pub(super) struct SettingResource {
     common: CommonAttributes,
-    edit: FileEdit,
+    pub(super) edit: FileEdit,
     key: String,
     value: String,
     section: Option<String>,
@@ -155,8 +155,9 @@ fn choose_separator(given: Option<&str>, path: &str, section: Option<&str>) -> (
     (separator.to_owned(), follows_file)
 }
 
+impl_declared!(SettingResource, KIND.name);
+
 impl Resource for SettingResource {
-    common_methods!("setting");
     edit_methods!();
 
     fn wanted(&self) -> PlainValue {

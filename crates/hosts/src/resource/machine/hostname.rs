@@ -1,6 +1,6 @@
 //! `hostname`: the current name in the kernel, and the name after the next boot.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -53,9 +53,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(HostnameResource { common: from.common(from.name)? }))
 }
 
-impl Resource for HostnameResource {
-    common_methods!("hostname");
+impl_declared!(HostnameResource, KIND.name);
 
+impl Resource for HostnameResource {
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }

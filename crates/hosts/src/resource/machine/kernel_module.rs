@@ -1,6 +1,6 @@
 //! `kernel_module`: loads a kernel module now, and at every boot through a file in /etc/modules-load.d.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -60,9 +60,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(KernelModuleResource { common: from.common(from.name)?, attributes: Attributes::read(from)? }))
 }
 
-impl Resource for KernelModuleResource {
-    common_methods!("kernel_module");
+impl_declared!(KernelModuleResource, KIND.name);
 
+impl Resource for KernelModuleResource {
     fn normal_name(&self) -> String {
         self.name().replace('-', "_")
     }

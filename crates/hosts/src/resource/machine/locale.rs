@@ -1,6 +1,6 @@
 //! `locale`: the system's LANG. The locale is generated if the node's libc needs that.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -40,9 +40,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(LocaleResource { common: from.common(from.name)? }))
 }
 
-impl Resource for LocaleResource {
-    common_methods!("locale");
+impl_declared!(LocaleResource, KIND.name);
 
+impl Resource for LocaleResource {
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }

@@ -1,6 +1,6 @@
 //! `reboot`: restarts the machine after a change, or if its system requires that, and goes on with the plan.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
@@ -74,9 +74,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(RebootResource { common: from.common(from.name)?, attributes }))
 }
 
-impl Resource for RebootResource {
-    common_methods!("reboot");
+impl_declared!(RebootResource, KIND.name);
 
+impl Resource for RebootResource {
     fn requests(&self) -> Vec<FactRequest> {
         if self.attributes.where_required { vec![RebootFact::request()] } else { Vec::new() }
     }
@@ -109,6 +109,18 @@ impl Resource for RebootResource {
         }])
     }
 
+    fn simulate(&self, facts: &mut Facts) {
+        if self.attributes.where_required {
+            facts.put(&RebootFact::request(), &RebootFact::default());
+        }
+    }
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for RebootResource {
     fn triggers(&self) -> Vec<ResourceTrigger> {
         self.attributes
             .triggered_by
@@ -122,12 +134,6 @@ impl Resource for RebootResource {
         // A restart that may turn out not to be required does not replace this one.
         let is_certain = own_changes.iter().any(|change| change.guard.is_none());
         (!is_certain).then(|| self.change(None))
-    }
-
-    fn simulate(&self, facts: &mut Facts) {
-        if self.attributes.where_required {
-            facts.put(&RebootFact::request(), &RebootFact::default());
-        }
     }
 }
 

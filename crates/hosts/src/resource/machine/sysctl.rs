@@ -4,7 +4,7 @@ use super::sysctl_value::{
     LaterLine, find_interface, find_later_line, find_saved_value, has_value, is_same_value, is_word_for_number,
     normalize_value, read_key, swap_separators,
 };
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::file_access;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -125,9 +125,9 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     build_absent(KIND.name, key, [("file", file)])
 }
 
-impl Resource for SysctlResource {
-    common_methods!("sysctl");
+impl_declared!(SysctlResource, KIND.name);
 
+impl Resource for SysctlResource {
     fn normal_name(&self) -> String {
         self.key()
     }

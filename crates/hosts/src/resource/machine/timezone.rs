@@ -1,6 +1,6 @@
 //! `timezone`: the target of /etc/localtime, and the content of /etc/timezone if that exists.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -54,9 +54,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(TimezoneResource { common: from.common(from.name)? }))
 }
 
-impl Resource for TimezoneResource {
-    common_methods!("timezone");
+impl_declared!(TimezoneResource, KIND.name);
 
+impl Resource for TimezoneResource {
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }

@@ -4,7 +4,7 @@ use super::named_secrets::cover_named_secrets;
 use super::redact::HIDDEN;
 use crate::resource::files::path::{PATH_FACT, PathState, PathType, list_folders_above};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::{FactRequest, Facts, Fields, Resource, ResourceChange};
+use crate::resource::{FactRequest, Facts, Fields, Resource, ResourceChange, is_edit};
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::secret_shapes::{cover_possible_tokens, find_private_keys};
@@ -94,7 +94,7 @@ pub fn list_wanted_lines(resource: &dyn Resource, facts: &Facts) -> BTreeSet<Str
 
 /// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
 pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
-    match resource.hashed_contents().first().filter(|_| resource.as_edit().is_none()) {
+    match resource.hashed_contents().first().filter(|_| !is_edit(resource)) {
         Some(content) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),
         None => Vec::from_iter(list_wanted_lines(resource, facts)),
     }

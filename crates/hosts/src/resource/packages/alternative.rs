@@ -1,6 +1,6 @@
 //! `alternative`: the program that runs under a common name such as `editor`.
 
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -70,9 +70,9 @@ fn read_link(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     given.check_path(&given.line()?)
 }
 
-impl Resource for AlternativeResource {
-    common_methods!("alternative");
+impl_declared!(AlternativeResource, KIND.name);
 
+impl Resource for AlternativeResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

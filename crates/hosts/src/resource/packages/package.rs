@@ -5,7 +5,7 @@ use super::installed_package::{InstalledPackage, PackageFact, PackageState};
 use super::package_attributes::{PackageAttributes, PackageEnsure};
 use super::package_source::PackageSource;
 use super::package_transaction::join_changes;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::file_access;
 use crate::resource::node_memory::{NodeMemory, digest_declaration, name_subject};
 use crate::resource::*;
@@ -59,9 +59,9 @@ pub fn adds_repository(name: &str) -> bool {
     name != "lsb-release" && name.split('-').skip(1).any(|word| ["release", "repo", "repos"].contains(&word))
 }
 
-impl Resource for PackageResource {
-    common_methods!("package");
+impl_declared!(PackageResource, KIND.name);
 
+impl Resource for PackageResource {
     fn requests(&self) -> Vec<FactRequest> {
         // The last answer is stored as its state.
         let others = self.attributes.instead.iter().map(|name| request_package(name));
@@ -104,22 +104,6 @@ impl Resource for PackageResource {
             .then(|| Problem::warning(what).help("set it with the package's own tools"))
     }
 
-    fn find_obstacle(&self, facts: &Facts) -> Option<Obstacle> {
-        let answers = self.find_late_answers(facts)?;
-        let mut arguments = Vec::from_iter(answers.public_answers.iter().flatten().map(String::as_str));
-        if self.has_only_new_answers(facts) {
-            arguments.extend(answers.password_questions.iter().flat_map(|question| [question.as_str(), "-"]));
-        }
-        if arguments.is_empty() {
-            return None;
-        }
-
-        let what = "its settings are on the node already, so a new answer in `debconf` would have no effect";
-        let help = "take that answer out of `debconf`, and set it in the package's own files. Or apply once with `ensure: purged`, \
-                    which deletes its settings and may delete its data";
-        Some(Obstacle::new(["print_new_answers"].into_iter().chain(arguments), what, help))
-    }
-
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let found = self.read_package(self.name(), facts)?;
         let mut has_other = false;
@@ -158,6 +142,24 @@ impl Resource for PackageResource {
         }
         facts.put(&request, &fact);
     }
+}
+
+/// A question to the node about answers in `debconf` that may have no effect, whether or not the package has an operation.
+pub fn find_debconf_obstacle(resource: &dyn Resource, facts: &Facts) -> Option<Obstacle> {
+    let package = resource.downcast::<PackageResource>()?;
+    let answers = package.find_late_answers(facts)?;
+    let mut arguments = Vec::from_iter(answers.public_answers.iter().flatten().map(String::as_str));
+    if package.has_only_new_answers(facts) {
+        arguments.extend(answers.password_questions.iter().flat_map(|question| [question.as_str(), "-"]));
+    }
+    if arguments.is_empty() {
+        return None;
+    }
+
+    let what = "its settings are on the node already, so a new answer in `debconf` would have no effect";
+    let help = "take that answer out of `debconf`, and set it in the package's own files. Or apply once with `ensure: purged`, \
+                which deletes its settings and may delete its data";
+    Some(Obstacle::new(["print_new_answers"].into_iter().chain(arguments), what, help))
 }
 
 impl PackageResource {

@@ -5,7 +5,7 @@ use super::leaving_packages::LeavingPackages;
 use super::package::{KIND, request_package};
 use super::package_contents::PackageContents;
 use super::package_transaction::{PackageAction, PackageStep, PrunedState};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 #[derive(Debug)]
@@ -64,9 +64,9 @@ pub fn add_companions(
     })
 }
 
-impl Resource for PrunedPackage {
-    common_methods!(KIND.name);
+impl_declared!(PrunedPackage, KIND.name);
 
+impl Resource for PrunedPackage {
     fn requests(&self) -> Vec<FactRequest> {
         self.companions.iter().map(|name| request_package(name)).chain(self.removal.requests()).collect()
     }

@@ -1,7 +1,7 @@
 //! `python_environment`: a virtual environment of Python with packages that pip installs.
 
 use super::python_package::{InstalledVersions, PythonPackage, parse_installed};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::{directory, other_writer};
 use crate::resource::*;
 use suil_base::core::shell;
@@ -93,9 +93,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(PythonEnvironment { attributes: PythonAttributes::read(from)?, common: from.common(path)? }))
 }
 
-impl Resource for PythonEnvironment {
-    common_methods!("python_environment");
+impl_declared!(PythonEnvironment, KIND.name);
 
+impl Resource for PythonEnvironment {
     fn requests(&self) -> Vec<FactRequest> {
         let has_extras = self.attributes.packages.iter().any(|package| !package.extras.is_empty());
         let mut requests = vec![self.request()];

@@ -3,7 +3,7 @@
 
 use super::repository_key::{RepositoryKey, build_downloaded_key, check_fingerprints};
 use super::repository_settings::{RepositoryLack, RepositorySettings};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::{self, PathState};
 use crate::resource::services::unit::{build_root_file, stage_on_node};
 use crate::resource::*;
@@ -112,9 +112,9 @@ fn build_files(
     Ok(RepositoryFiles { tool, files, source, lack: (rules.find_lack)(settings) })
 }
 
-impl Resource for RepositoryResource {
-    common_methods!("repository");
+impl_declared!(RepositoryResource, KIND.name);
 
+impl Resource for RepositoryResource {
     fn is_wanted(&self) -> bool {
         self.present
     }

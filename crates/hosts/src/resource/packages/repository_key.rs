@@ -1,7 +1,7 @@
 //! The key of a `repository`: its text, or an address with the fingerprint.
 
 use super::openpgp_key::{self, PublicKeys};
-use crate::file_methods;
+use crate::impl_declared;
 use crate::resource::fetch::web_source::{self, ControlDownload};
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
@@ -100,9 +100,9 @@ pub fn build_downloaded_key(
     Ok(Arc::new(DownloadedKey { file, source }))
 }
 
-impl Resource for DownloadedKey {
-    file_methods!("file");
+impl_declared!(DownloadedKey, "file", file.common);
 
+impl Resource for DownloadedKey {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request(), path::request_path(path::parent_folder(&self.file.path), ContentDetail::Nothing)]
     }

@@ -1,7 +1,7 @@
 //! Gives a file of a removed package its original content back, so that the next installation does not start with suil's text.
 
 use super::package_contents::PackagedOriginal;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::{PathState, PathType};
 use crate::resource::files::{file, shared_content::request_digest};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
@@ -26,9 +26,9 @@ impl RestoredFile {
     }
 }
 
-impl Resource for RestoredFile {
-    common_methods!(file::KIND.name);
+impl_declared!(RestoredFile, file::KIND.name);
 
+impl Resource for RestoredFile {
     fn requests(&self) -> Vec<FactRequest> {
         vec![request_digest(self.name())]
     }

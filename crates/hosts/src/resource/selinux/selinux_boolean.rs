@@ -2,7 +2,7 @@
 
 use super::selinux_rule::{self, check_name, expect_from_package};
 use super::value_history::ValueHistory;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -61,9 +61,9 @@ fn format_value(value: bool) -> &'static str {
     if value { "on" } else { "off" }
 }
 
-impl Resource for SelinuxBooleanResource {
-    common_methods!("selinux_boolean");
+impl_declared!(SelinuxBooleanResource, KIND.name);
 
+impl Resource for SelinuxBooleanResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -2,7 +2,7 @@
 
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use super::value_history::ValueHistory;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::is_below;
 use crate::resource::*;
 
@@ -95,9 +95,9 @@ fn escape_path(path: &str) -> String {
     path.bytes().map(escape).collect()
 }
 
-impl Resource for SelinuxLabelResource {
-    common_methods!("selinux_label");
+impl_declared!(SelinuxLabelResource, KIND.name);
 
+impl Resource for SelinuxLabelResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

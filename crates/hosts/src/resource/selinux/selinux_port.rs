@@ -1,7 +1,7 @@
 //! `selinux_port`: the SELinux type of a port, which decides about the programs that may listen there.
 
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -74,9 +74,9 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     Ok(Arc::new(SelinuxPortResource { common, rule: WantedRule::Original }))
 }
 
-impl Resource for SelinuxPortResource {
-    common_methods!("selinux_port");
+impl_declared!(SelinuxPortResource, KIND.name);
 
+impl Resource for SelinuxPortResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

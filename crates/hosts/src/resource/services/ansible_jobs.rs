@@ -4,7 +4,7 @@ use super::cron_job::CronAttributes;
 use crate::resource::*;
 use suil_base::core::shell;
 
-pub const FACT: &str = "ansible_jobs";
+const FACT: &str = "ansible_jobs";
 
 #[derive(Fields)]
 struct AnsibleJobsFact {
@@ -179,7 +179,7 @@ pub(super) struct WantedJobs {
 }
 
 pub(super) fn request_ansible_jobs() -> FactRequest {
-    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"])
+    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"]).outside_state()
 }
 
 impl WantedJobs {

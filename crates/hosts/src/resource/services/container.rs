@@ -9,7 +9,7 @@ use super::container_state::ContainerState;
 use super::private_file::PrivateFile;
 use super::service::{ServiceStates, UnitState, add_missing};
 use super::unit::{self, build_unit};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path::{self, PathState};
 use crate::resource::*;
 use suil_base::core::{digest, shell};
@@ -125,9 +125,9 @@ impl ContainerUnit {
     }
 }
 
-impl Resource for ContainerResource {
-    common_methods!("container");
+impl_declared!(ContainerResource, KIND.name);
 
+impl Resource for ContainerResource {
     fn uses_path(&self, folder: &str) -> bool {
         self.spec.iter().flat_map(ContainerSpec::list_folders).any(|mounted| path::is_below(mounted, folder))
     }
@@ -191,7 +191,7 @@ impl Resource for ContainerResource {
 
         let mut changes = service.compare(&facts, &effects, force)?;
         if !all.is_empty() || !found.runs_as(spec) {
-            changes.extend(service.fire(TriggerAction::Restart, &facts, &changes));
+            changes.extend(service.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &changes)));
         }
         if !found.runs_as(spec)
             && let Some(change) = changes.last_mut()
@@ -227,18 +227,6 @@ impl Resource for ContainerResource {
         })
     }
 
-    fn triggers(&self) -> Vec<ResourceTrigger> {
-        self.unit.service.as_ref().map(|service| service.triggers()).unwrap_or_default()
-    }
-
-    fn pending_trigger(&self, facts: &Facts) -> Option<(TriggerAction, String)> {
-        self.find_service(facts)?.pending_trigger(facts)
-    }
-
-    fn fire(&self, what: TriggerAction, facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        self.find_service(facts)?.fire(what, facts, own_changes)
-    }
-
     fn simulate(&self, facts: &mut Facts) {
         let form = facts.read(&self.request()).map_or(UnitForm::Service, |found: ContainerState| found.form());
         self.unit_of(form.other()).removal.simulate(facts);
@@ -257,6 +245,24 @@ impl Resource for ContainerResource {
             Some(spec) => state.simulate_start(spec),
             None => state.simulate_removal(),
         });
+    }
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for ContainerResource {
+    fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.unit.service.as_ref().map(|service| service.triggers()).unwrap_or_default()
+    }
+
+    fn fire(&self, what: TriggerAction, facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
+        self.find_service(facts)?.as_triggered()?.fire(what, facts, own_changes)
+    }
+
+    fn pending_trigger(&self, facts: &Facts) -> Option<(TriggerAction, String)> {
+        self.find_service(facts)?.as_triggered()?.pending_trigger(facts)
     }
 }
 

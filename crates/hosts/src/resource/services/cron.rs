@@ -5,7 +5,7 @@ use super::cron_job::{CronAttributes, CronJob, check_crontab, find_script_path};
 use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
 use super::job_user::{Presence, check_job_user, list_crontab_users, request_account};
 use super::private_file::PrivateFile;
-use crate::file_methods;
+use crate::impl_declared;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::files::path::{self, ContentDetail, PathState};
@@ -129,9 +129,9 @@ fn build_removal(entry: &ResourceId) -> BuiltResource {
     }
 }
 
-impl Resource for CronResource {
-    file_methods!("cron");
+impl_declared!(CronResource, KIND.name, file.common);
 
+impl Resource for CronResource {
     fn wanted(&self) -> PlainValue {
         let mut wanted = self.file.wanted();
         if let Some(script) = self.script.find_wanted() {

@@ -2,7 +2,7 @@
 //! package again. The package's own scripts do neither, because the package stays installed.
 
 use super::service::{self, ServiceStates, UnitState};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::node_memory::ManagedList;
 use crate::resource::*;
 
@@ -76,9 +76,9 @@ impl DormantService {
     }
 }
 
-impl Resource for DormantService {
-    common_methods!(service::KIND.name);
+impl_declared!(DormantService, service::KIND.name);
 
+impl Resource for DormantService {
     fn requests(&self) -> Vec<FactRequest> {
         vec![service::request_unit(&self.unit)]
     }

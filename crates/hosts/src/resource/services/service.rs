@@ -5,9 +5,9 @@ use super::service_attributes::ServiceAttributes;
 use super::service_steps::ServiceSteps;
 use super::unit;
 use super::unit_state::read_mtime;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::fetch::{archive, checkout};
-use crate::resource::files::file_access;
+use crate::resource::files::{directory, file_access};
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -184,19 +184,15 @@ pub fn is_template(unit: &str) -> bool {
     unit.contains("@.")
 }
 
-impl Resource for ServiceResource {
-    common_methods!("service");
+impl_declared!(ServiceResource, KIND.name);
 
+impl Resource for ServiceResource {
     fn normal_name(&self) -> String {
         self.unit.strip_suffix(".service").unwrap_or(&self.unit).to_owned()
     }
 
     fn is_wanted(&self) -> bool {
         self.states().is_on()
-    }
-
-    fn running_settings(&self, facts: &Facts) -> Option<&ServiceSettings> {
-        UnitState::read(facts, &self.unit).is_ok_and(|found| found.is_up()).then_some(&self.attributes.settings)
     }
 
     fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
@@ -277,6 +273,16 @@ impl Resource for ServiceResource {
         Ok(changes)
     }
 
+    fn simulate(&self, facts: &mut Facts) {
+        facts.simulate(&request_unit(&self.unit), |state: &mut UnitState| state.simulate_states(self.states()));
+    }
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for ServiceResource {
     fn triggers(&self) -> Vec<ResourceTrigger> {
         self.attributes.list_triggers()
     }
@@ -351,10 +357,12 @@ impl Resource for ServiceResource {
         let why = format!("{} has run since before {path} was changed", self.name());
         Some((path, why))
     }
+}
 
-    fn simulate(&self, facts: &mut Facts) {
-        facts.simulate(&request_unit(&self.unit), |state: &mut UnitState| state.simulate_states(self.states()));
-    }
+/// For a service that runs: the way to read its settings.
+pub fn find_running_settings<'a>(resource: &'a dyn Resource, facts: &Facts) -> Option<&'a ServiceSettings> {
+    let service = resource.downcast::<ServiceResource>()?;
+    UnitState::read(facts, &service.unit).is_ok_and(|found| found.is_up()).then_some(&service.attributes.settings)
 }
 
 impl ServiceResource {

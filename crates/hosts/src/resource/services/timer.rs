@@ -6,7 +6,7 @@ use super::private_file::PrivateFile;
 use super::service::{self, ServiceStates, UnitState};
 use super::timer_attributes::{TimerAttributes, find_command_path};
 use super::unit::{self, build_unit};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -160,9 +160,9 @@ impl TimerResource {
     }
 }
 
-impl Resource for TimerResource {
-    common_methods!("timer");
+impl_declared!(TimerResource, KIND.name);
 
+impl Resource for TimerResource {
     fn is_wanted(&self) -> bool {
         self.parts.iter().any(|part| part.is_wanted())
     }
@@ -220,7 +220,7 @@ impl Resource for TimerResource {
                     _ if !changes.is_empty() => {}
                     // The restart shows that systemd accepts the new calendar.
                     ScheduleKind::Calendar if has_new_unit => {
-                        all.extend(part.fire(TriggerAction::Restart, &facts, &[]))
+                        all.extend(part.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &[])))
                     }
                     ScheduleKind::Interval if found.has_elapsed() && !all.iter().any(changes_times) => {
                         all.push(build_revival(&timer_name));

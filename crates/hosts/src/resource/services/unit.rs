@@ -4,7 +4,7 @@
 use super::service::{self, UnitState};
 use crate::resource::files::path;
 use crate::resource::*;
-use crate::{common_methods, file_content_methods};
+use crate::{file_content_methods, impl_declared};
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -211,8 +211,9 @@ pub fn build_openrc_problem(resource: &dyn Resource, instead: &str) -> Problem {
     problem.help(format!("use {instead}, or leave it out on this system"))
 }
 
+impl_declared!(UnitResource, KIND.name);
+
 impl Resource for UnitResource {
-    common_methods!("unit");
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {

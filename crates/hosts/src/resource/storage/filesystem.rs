@@ -2,7 +2,7 @@
 
 use super::device_fact::{DeviceFact, request_device};
 use super::mount_source::USE_STABLE_NAME;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::node_tools::ToolState;
 use crate::resource::*;
 
@@ -96,9 +96,9 @@ pub fn missing_device_problem(resource: &dyn Resource) -> Problem {
     resource.problem("the node does not have this device").help("`lsblk` on the node lists its devices")
 }
 
-impl Resource for FilesystemResource {
-    common_methods!("filesystem");
+impl_declared!(FilesystemResource, KIND.name);
 
+impl Resource for FilesystemResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

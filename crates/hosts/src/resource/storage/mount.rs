@@ -6,7 +6,7 @@ use super::device_fact::{DeviceFact, request_device};
 use super::mount_attributes::{MountAttributes, MountEnsure};
 use super::mount_source::{MountFact, MountWords, escape_fstab, unescape_fstab};
 use super::{mount_source, swap};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::files::path;
 use crate::resource::*;
 use suil_base::core::shell;
@@ -81,19 +81,15 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     }
 }
 
-impl Resource for MountResource {
-    common_methods!("mount");
+impl_declared!(MountResource, KIND.name);
 
+impl Resource for MountResource {
     fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
         (self.is_wanted() && self.declaration().secrets.has("options")).then(|| PublicSecret {
             whereabouts: "in `options`, which all users can read in /etc/fstab".to_owned(),
             remedy: "write it with a `file`, and name that file in `options`, such as `credentials=/etc/nas-login`"
                 .to_owned(),
         })
-    }
-
-    fn is_mount(&self) -> bool {
-        self.name().starts_with('/') && self.name() != "/"
     }
 
     fn uses_path(&self, folder: &str) -> bool {
@@ -174,6 +170,11 @@ impl Resource for MountResource {
             (fact.saved, fact.refused) = (saved, String::new());
         });
     }
+}
+
+/// True if `resource` mounts something on the folder of its name.
+pub fn is_mount(resource: &dyn Resource) -> bool {
+    resource.downcast::<MountResource>().is_some_and(|mount| mount.name().starts_with('/') && mount.name() != "/")
 }
 
 impl MountResource {

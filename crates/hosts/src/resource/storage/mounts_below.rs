@@ -3,12 +3,12 @@
 use super::mount::MountResource;
 use super::mount_attributes::MountEnsure;
 use crate::resource::files::path::is_below;
-use crate::resource::{FactRequest, Facts, Fields, PlannedEffects, Resource};
+use crate::resource::{Declared, FactRequest, Facts, Fields, PlannedEffects, Resource};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
 
-pub const FACT: &str = "mounts_below";
-pub const HOME_FACT: &str = "leaving_home";
+const FACT: &str = "mounts_below";
+const HOME_FACT: &str = "leaving_home";
 
 const UNMOUNT: &str = "unmount it on the node, or declare its mount() with `ensure = \"absent\"` before this";
 
@@ -26,12 +26,12 @@ struct MountsFact {
 
 /// The request for a folder. A symlink at `path` is followed only if `path` ends with a slash.
 pub fn request_mounts(path: &str) -> FactRequest {
-    FactRequest::typed::<MountsFact>(FACT, [path])
+    FactRequest::typed::<MountsFact>(FACT, [path]).outside_state()
 }
 
 /// The request for the home of a user, if it is not `new_home` already.
 pub fn request_home_mounts(user: &str, new_home: Option<&str>) -> FactRequest {
-    FactRequest::typed::<MountsFact>(HOME_FACT, [user, new_home.unwrap_or("-")])
+    FactRequest::typed::<MountsFact>(HOME_FACT, [user, new_home.unwrap_or("-")]).outside_state()
 }
 
 /// The mount points of one folder after the earlier operations of a plan.

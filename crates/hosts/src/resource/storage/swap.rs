@@ -3,7 +3,7 @@
 use super::mount_attributes::{MountAttributes, MountEnsure};
 use super::mount_source;
 use super::mount_source::{MountWords, escape_fstab, unescape_fstab};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -44,9 +44,9 @@ pub fn build(from: &ResourceAttributes<'_>, attributes: &MountAttributes) -> Bui
     Ok(Arc::new(SwapResource { common, source, line, ensure }))
 }
 
-impl Resource for SwapResource {
-    common_methods!("mount");
+impl_declared!(SwapResource, "mount");
 
+impl Resource for SwapResource {
     fn uses_path(&self, folder: &str) -> bool {
         mount_source::names_path(&self.line, folder)
     }

@@ -5,7 +5,7 @@ use super::filesystem::{full_device_problem, missing_device_problem};
 use super::mount_source::{USE_STABLE_NAME, is_unstable_name};
 use super::swap::SwapFact;
 use super::volume::{format_size, parse_size};
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use suil_base::core::shell;
 
@@ -77,9 +77,9 @@ fn parse_file_size(from: &ResourceAttributes<'_>, text: &str) -> Result<u64, Pro
     })
 }
 
-impl Resource for SwapAreaResource {
-    common_methods!("swap");
+impl_declared!(SwapAreaResource, KIND.name);
 
+impl Resource for SwapAreaResource {
     fn requests(&self) -> Vec<FactRequest> {
         std::iter::once(self.request()).chain(self.mount.requests()).collect()
     }

@@ -4,7 +4,7 @@ mod volume_fact;
 mod volume_group;
 
 use super::device_fact::request_device;
-use crate::common_methods;
+use crate::impl_declared;
 use crate::resource::*;
 use volume_fact::{GroupSpace, VOLUME_FACT, VolumeFact, VolumeState};
 
@@ -125,9 +125,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(VolumeResource { common: from.common(format!("{}/{}", attributes.group, from.name))?, attributes }))
 }
 
-impl Resource for VolumeResource {
-    common_methods!("volume");
+impl_declared!(VolumeResource, KIND.name);
 
+impl Resource for VolumeResource {
     fn requests(&self) -> Vec<FactRequest> {
         let devices = self.attributes.devices.iter().map(|device| request_device(device, ""));
         std::iter::once(self.request()).chain(devices).collect()

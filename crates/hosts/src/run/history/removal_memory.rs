@@ -2,7 +2,7 @@
 
 use crate::plan::NodePlan;
 use crate::plan::node_memory::{MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit, SetupCommand, name_subject};
-use crate::plan::{DesiredState, Resource, ResourceId};
+use crate::plan::{DesiredState, Resource, ResourceId, is_edit};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Mask;
 
@@ -19,7 +19,7 @@ pub(super) fn update_edits(
     }
 
     for module in &desired.parts {
-        for edit in module.resources.iter().filter(|resource| resource.as_edit().is_some()) {
+        for edit in module.resources.iter().filter(|resource| is_edit(&***resource)) {
             let text = RememberedEdit::new(&**edit, false).encode();
             let has_secret = module.depends_on_secret(&**edit) || mask.apply(&text) != text;
             updates.insert(edit.id(), update_edit(&**edit, has_secret, plan, memory));

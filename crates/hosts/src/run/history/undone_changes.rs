@@ -151,7 +151,7 @@ fn digest_values(planned_node: &PlannedNode, subjects: BTreeSet<String>, mask: &
                     WantedContent { path: String::new(), sha256: content.sha256().to_string(), is_in_place: false };
                 wanted.build_digest(resource, facts, mask).filter(|digest| !has_secret || digest.contains(':'))
             });
-            let commit = resource.find_wanted_commit(facts);
+            let commit = resource.as_checkout().and_then(|checkout| checkout.find_wanted_commit(facts));
             *value =
                 format_value(&digest_declaration(resource, has_secret, facts), content.as_deref(), commit.as_deref());
         }

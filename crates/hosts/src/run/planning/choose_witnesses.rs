@@ -3,7 +3,7 @@
 use super::planned_run::PlannedRun;
 use super::read_node::read_node;
 use crate::catalogue::{Catalogue, ChosenWitness, NodeDependents, NodeEntry, NodeSelection};
-use crate::plan::Operation;
+use crate::plan::{Operation, find_health_settings};
 use crate::run::{HostRunContext, HostRunOptions, HostRunner, prepare_usable_nodes};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::Result;
@@ -88,7 +88,7 @@ fn may_have_check(entry: &NodeEntry, context: &HostRunContext) -> bool {
 
     entry.modules.iter().filter_map(|name| context.modules.get(name)).any(|module| {
         let declared = context.modules.declare_without_secrets(entry, module, ssh_user);
-        declared.map_or(true, |resources| resources.iter().any(|resource| resource.health_settings().is_some()))
+        declared.map_or(true, |resources| resources.iter().any(|resource| find_health_settings(&**resource).is_some()))
     })
 }
 

@@ -5,8 +5,8 @@ use super::planned_node::PlannedNode;
 use super::unplanned_node::UnplannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{
-    DeclaredResources, DesiredState, FactRequest, Facts, LastingChanges, Leftovers, LoginSudo, ModuleFilter,
-    PackageSurvey, Resource, ServiceFiles,
+    AccountRules, DeclaredResources, DesiredState, FactRequest, Facts, LastingChanges, Leftovers, LoginSudo,
+    ModuleFilter, PackageSurvey, Resource, ServiceFiles,
     node_memory::{NodeMemory, request_managed_list},
     removal,
 };
@@ -38,9 +38,9 @@ pub(crate) async fn find_leftovers(runner: &HostRunner, planned_node: &mut Plann
     let has_setting = context.workspace.always_prunes() && !parts_only && !options.only_reads_facts && is_sure;
     let prunes = options.prune && is_sure || has_setting;
     let declared = DeclaredResources::new(desired.resources());
-    let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.part_of().is_some());
+    let is_part = |id| removal::build_removal(id).is_some_and(|removal| removal.resource.as_part().is_some());
     let may_remove_parts = || {
-        desired.resources().any(|resource| resource.has_exclusive_keys())
+        desired.resources().any(|resource| resource.as_account().is_some_and(AccountRules::has_exclusive_keys))
             || list.iter().any(|(id, _)| !declared.contains(id) && is_part(id))
     };
     let evaluate = |only: ModuleFilter| {

@@ -2,7 +2,7 @@
 
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::plan::{DesiredState, NodePlan};
-use crate::resource::{Facts, Obstacle, ResourceId};
+use crate::resource::{Facts, Obstacle, ResourceId, find_debconf_obstacle};
 use crate::rules::Rule;
 use std::collections::BTreeSet;
 use suil_base::core::{Place, Problem};
@@ -20,7 +20,9 @@ fn list_obstacles(
     }
 
     for resource in desired.resources() {
-        obstacles.extend(resource.find_obstacle(facts).map(|obstacle| (obstacle, resource.id(), resource.place())));
+        obstacles.extend(
+            find_debconf_obstacle(&**resource, facts).map(|obstacle| (obstacle, resource.id(), resource.place())),
+        );
     }
     obstacles
 }

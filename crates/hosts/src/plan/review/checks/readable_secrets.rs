@@ -4,7 +4,9 @@
 use crate::plan::desired_state::{DeclaredAccess, ModuleState, find_secret_file};
 use crate::plan::node_memory::{AppliedNote, NodeMemory, name_path_subject, name_subject};
 use crate::plan::review::{Concern, evidence::ReviewInput};
-use crate::resource::{OperationVerb, PublicSecret, Resource, ResourceChange, is_open_file, list_written_lines};
+use crate::resource::{
+    OperationVerb, PublicSecret, Resource, ResourceChange, find_edit, is_edit, is_open_file, list_written_lines,
+};
 use crate::rules::Rule;
 use suil_base::core::{Mask, Problem, secret_shapes::find_private_keys};
 
@@ -50,11 +52,8 @@ impl SecretSearch<'_> {
             }
         }
 
-        let owner = if self.resource.as_edit().is_some() {
-            format!("`file {path}`")
-        } else {
-            format!("the {}", self.resource.kind())
-        };
+        let owner =
+            if is_edit(self.resource) { format!("`file {path}`") } else { format!("the {}", self.resource.kind()) };
         (is_open_file(path, self.input.facts) && self.declared_access.find_mode(path).is_none()).then(|| PublicSecret {
             whereabouts: format!("in {path}, which all users can read"),
             remedy: format!(
@@ -91,7 +90,7 @@ impl SecretSearch<'_> {
             (Rule::ReadableSecret, "has")
         };
 
-        let name = self.resource.as_edit().map_or(self.resource.name(), |(edit, _)| &edit.path);
+        let name = find_edit(self.resource).map_or(self.resource.name(), |(edit, _)| &edit.path);
         let what = format!("{} `{name}` {verb} a secret {}", id.kind(), secret.whereabouts);
         let problem = Problem { place: self.resource.place(), ..Problem::new(what).help(secret.remedy) };
         let place = self.part.config.find_cause(problem.place, name).or(problem.place);

@@ -5,7 +5,7 @@ use crate::resource::files::file_access;
 use crate::resource::storage::mount_source::{
     MountFact, MountWords, USE_STABLE_NAME, is_unstable_name, unescape_fstab,
 };
-use crate::resource::{Facts, Resource, non_empty};
+use crate::resource::{Declared, Facts, non_empty};
 use suil_base::core::Problem;
 
 /// Folders with programs and files that each login needs.

@@ -8,7 +8,7 @@ use crate::plan::health::{
 };
 use crate::plan::node_memory::request_unproven_runs;
 use crate::plan::undo::JournalListing;
-use crate::plan::{DesiredState, ModuleFilter, ResourceId, ServiceGuard, Takeover};
+use crate::plan::{DesiredState, ModuleFilter, ResourceId, ServiceGuard, Takeover, find_health_settings};
 use crate::rules::ConsentFlag;
 use crate::run::node::{NodeRun, report};
 use crate::run::read::read_takeovers::read_settings;
@@ -35,10 +35,9 @@ pub(crate) fn list_other_checks(runner: &HostRunner, entry: &NodeEntry, ssh_user
         .iter()
         .filter(|module| !runner.options.modules.contains(*module) && !context.modules.stays_with_ansible(module))
     {
-        if !context
-            .modules
-            .may_declare(entry, module, ssh_user, |all| all.iter().any(|resource| resource.health_settings().is_some()))
-        {
+        if !context.modules.may_declare(entry, module, ssh_user, |all| {
+            all.iter().any(|resource| find_health_settings(&**resource).is_some())
+        }) {
             continue;
         }
 

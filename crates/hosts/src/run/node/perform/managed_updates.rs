@@ -2,7 +2,7 @@
 
 use crate::node::NodeFailureReason;
 use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory, UnfinishedUndo, escape_word};
-use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, removal, shared_content};
+use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, ScopeRules, removal, shared_content};
 use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
 use crate::run::node::NodeRun;
@@ -122,7 +122,8 @@ fn is_public(id: &ResourceId, mask: &Mask) -> bool {
 }
 
 fn add_resource(update: &mut MemoryUpdate, operation: &Operation, resource: &dyn Resource) {
-    let (managed_id, scope_entry) = (removal::find_managed_id(resource), resource.scope_entry());
+    let (managed_id, scope_entry) =
+        (removal::find_managed_id(resource), resource.as_scoped().and_then(ScopeRules::scope_entry));
     let Some(id) = managed_id.clone().or(scope_entry.clone()) else { return };
     let change = &operation.change;
     change.made_parts.iter().for_each(|part| update.add_made(part.clone(), None));
@@ -163,7 +164,8 @@ fn build_missing_entries(
     let wanted =
         planned_node.desired.resources().filter(|resource| resource.is_wanted() && !created.contains(&resource.id()));
     let ids = wanted.flat_map(|resource| {
-        let scope_entry = resource.scope_entry().filter(|_| !changed.contains(&resource.id()));
+        let scope_entry =
+            resource.as_scoped().and_then(ScopeRules::scope_entry).filter(|_| !changed.contains(&resource.id()));
         removal::find_managed_id(&**resource).into_iter().chain(scope_entry)
     });
     ids.filter(|id| !list.contains(id) && is_public(id, mask)).for_each(|id| update.add_found(id));
