@@ -4,7 +4,7 @@
 #
 # RULE says what suil knows about a file: it is `small`, its size is `unknown`, or it is `private` and must not outlive the session.
 
-# The limits for one file, and for all folders of one operation. `resource/undo.rs` names them in plans.
+# The limits for one file, and for all folders of one operation. `resource/shared/changes/undo.rs` names them in plans.
 journal_most_kib=10240 journal_most_paths=2000
 
 # keep_for_undo PATH|UNIT…: saves files and the state of units that the operation is about to change. The manual offers this function to commands.

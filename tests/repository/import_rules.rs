@@ -7,6 +7,8 @@ use std::path::{Path, PathBuf};
 /// A top-level module, and the modules that it may import.
 type Room = (&'static str, &'static [&'static str]);
 
+const RESOURCE: &str = "crates/hosts/src/resource";
+
 /// The source folder of each crate with its top-level modules. A module comes after those that it imports.
 const CRATES: &[(&str, &[Room])] = &[
     (
@@ -28,6 +30,46 @@ const CRATES: &[(&str, &[Room])] = &[
             ("plan", &["rules", "library", "catalogue", "resource", "module"]),
             ("module_test", &["edition_line", "catalogue", "resource", "module", "plan"]),
             ("run", &["rules", "built_in_files", "catalogue", "node", "plan"]),
+        ],
+    ),
+    (
+        RESOURCE,
+        &[
+            ("shared", &[]),
+            ("storage", &["shared"]),
+            ("commands", &["shared"]),
+            ("databases", &["shared"]),
+            ("machine", &["shared"]),
+            ("files", &["shared", "storage"]),
+            ("accounts", &["shared", "storage", "files"]),
+            ("fetch", &["shared", "storage", "commands", "files"]),
+            ("links", &["shared", "fetch"]),
+            ("services", &["shared", "files", "fetch"]),
+            ("packages", &["shared", "files", "fetch", "services"]),
+            ("selinux", &["shared", "packages"]),
+            (
+                "kinds",
+                &[
+                    "shared",
+                    "storage",
+                    "commands",
+                    "databases",
+                    "machine",
+                    "files",
+                    "accounts",
+                    "fetch",
+                    "links",
+                    "services",
+                    "packages",
+                    "selinux",
+                ],
+            ),
+            ("absent_facts", &["shared", "packages"]),
+            ("compare", &["shared", "packages"]),
+            ("merge_declarations", &["shared"]),
+            ("removal", &["shared", "kinds"]),
+            ("yaml_wording", &["kinds"]),
+            ("tests", &["shared", "files", "compare"]),
         ],
     ),
     (
@@ -191,6 +233,7 @@ fn no_room_imports_what_the_table_forbids() {
         for (room, allowed) in *rooms {
             for file in files(&root().join(source)).iter().filter(|file| room_of(file, source) == *room) {
                 let text = fs::read_to_string(file).expect("a source file");
+                let text = if *source == RESOURCE { remove_unit_tests(&text).to_owned() } else { text };
                 // Paths within a folder of a crate are read as if that folder were the crate.
                 let text = match source.split_once("src/") {
                     Some((_, folder)) => {
@@ -206,6 +249,69 @@ fn no_room_imports_what_the_table_forbids() {
         }
     }
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+/// The unit tests at the end of a file may plan with resources of any kind.
+fn remove_unit_tests(text: &str) -> &str {
+    text.split_once("#[cfg(test)]\nmod tests {").map_or(text, |(code, _)| code)
+}
+
+#[test]
+fn the_table_has_no_circle() {
+    for (source, rooms) in CRATES {
+        for (position, (room, allowed)) in rooms.iter().enumerate() {
+            for name in *allowed {
+                let is_earlier = rooms[..position].iter().any(|(earlier, _)| earlier == name);
+                assert!(is_earlier, "{room} of {source} may import {name}, which does not come before it");
+            }
+        }
+    }
+}
+
+/// Returns the imports of a file in `resource/` that name no room, so that the table cannot judge them. The file is `depth` modules below
+/// its room.
+fn list_hidden_imports(text: &str, depth: usize) -> Vec<String> {
+    let (_, rooms) = CRATES.iter().find(|(source, _)| *source == RESOURCE).expect("a table");
+    let text = remove_unit_tests(text).replace('*', "glob");
+
+    let within = text.replace("crate::", "outer::").replace("outer::resource::", "crate::");
+    let mut hidden = Vec::from_iter(imports(&within));
+    hidden.retain(|name| rooms.iter().all(|(room, _)| room != name));
+
+    if imports(&text.replace("crate::resource::", "")).contains("resource") {
+        hidden.push("resource".to_owned());
+    }
+    if text.contains(&"super::".repeat(depth + 1)) {
+        hidden.push("super".to_owned());
+    }
+    hidden
+}
+
+#[test]
+fn the_rooms_of_resource_import_each_other_by_name() {
+    let folder = root().join(RESOURCE);
+    let mut wrong = Vec::new();
+    for file in files(&folder).iter().filter(|file| room_of(file, RESOURCE) != "mod") {
+        let below = file.strip_prefix(&folder).expect("a file of the folder");
+        let depth = below.components().count() - 1 - usize::from(below.ends_with("mod.rs"));
+        for name in list_hidden_imports(&fs::read_to_string(file).expect("a source file"), depth) {
+            wrong.push(format!("{} imports `{name}`; write `crate::resource::ROOM::…`", file.display()));
+        }
+    }
+    assert!(wrong.is_empty(), "{}", wrong.join("\n"));
+}
+
+#[test]
+fn a_planted_import_without_a_room_is_seen() {
+    for (text, hidden) in [
+        ("use crate::resource::shared::*; use super::file;", ""),
+        ("use crate::resource::*;", "glob"),
+        ("use crate::resource::{files::file, is_mount};", "is_mount"),
+        ("use crate::{impl_declared, resource::files};", "resource"),
+        ("use super::super::files;", "super"),
+    ] {
+        assert_eq!(list_hidden_imports(text, 1).join(" "), hidden, "{text}");
+    }
 }
 
 #[test]

@@ -48,8 +48,8 @@ fn each_function_that_rust_names_exists() {
             names.push(format!("{}{}", if &found[1] == "FactRequest::new" { "facts_" } else { "" }, &found[2]));
         }
     }
-    for tool in suil_hosts::resource::PackageTool::ALL.map(|tool| tool.rules()) {
-        names.extend([format!("{}_change", tool.name), format!("facts_package_{}", tool.database)]);
+    for tool in suil_hosts::resource::PackageTool::ALL {
+        names.extend([format!("{}_change", tool.name()), format!("facts_package_{}", tool.rules().database)]);
     }
     assert!(names.len() > 40, "{names:?}");
     names.retain(|name| !library.contains(&format!("\n{name}() ")));

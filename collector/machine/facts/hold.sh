@@ -1,6 +1,6 @@
 # shellcheck shell=sh disable=SC2154
 # (common/managed-list.sh sets managed_file.)
-# The hold of `suil hold`. The text is JSON, and resource/node_memory/node_hold.rs describes it.
+# The hold of `suil hold`. The text is JSON, and resource/shared/node_memory/node_hold.rs describes it.
 
 # hold_place: sets hold_file; empty if this user cannot store one.
 hold_place() {

@@ -36,13 +36,13 @@ pub fn derive_attributes(input: &DeriveInput) -> syn::Result<TokenStream> {
 
     let name = &input.ident;
     Ok(quote! {
-        impl crate::resource::Attributes for #name {
-            const TABLE: &'static [crate::resource::Attribute] = {
-                const TABLES: &[&[crate::resource::Attribute]] = &[#(#tables),*];
-                &crate::resource::Attribute::join::<{ crate::resource::Attribute::count(TABLES) }>(TABLES)
+        impl crate::resource::shared::Attributes for #name {
+            const TABLE: &'static [crate::resource::shared::Attribute] = {
+                const TABLES: &[&[crate::resource::shared::Attribute]] = &[#(#tables),*];
+                &crate::resource::shared::Attribute::join::<{ crate::resource::shared::Attribute::count(TABLES) }>(TABLES)
             };
 
-            fn read(from: &crate::resource::ResourceAttributes<'_>) -> Result<Self, suil_base::core::Problem> {
+            fn read(from: &crate::resource::shared::ResourceAttributes<'_>) -> Result<Self, suil_base::core::Problem> {
                 Ok(Self { #(#reads),* })
             }
         }
@@ -56,7 +56,7 @@ pub fn derive_wanted(input: &DeriveInput) -> syn::Result<TokenStream> {
 
     let name = &input.ident;
     Ok(quote! {
-        impl crate::resource::Wanted for #name {
+        impl crate::resource::shared::Wanted for #name {
             fn add_wanted(&self, wanted: &mut suil_base::core::PlainValue) { #(#additions)* }
         }
     })
@@ -84,7 +84,7 @@ fn list_plain_attributes(input: &DeriveInput, fields: &[AttributeField<'_>]) -> 
 
     let entries = plain.map(|AttributeField { ident, options, .. }| {
         let name = options.choose_name(ident);
-        quote!(crate::resource::PlainAttribute {
+        quote!(crate::resource::shared::PlainAttribute {
             name: #name,
             wanted: self.#ident.as_deref(),
             read: |fact: &#fact| &fact.#ident,
@@ -94,7 +94,7 @@ fn list_plain_attributes(input: &DeriveInput, fields: &[AttributeField<'_>]) -> 
     let name = &input.ident;
     Ok(quote! {
         impl #name {
-            pub fn list_plain(&self) -> Vec<crate::resource::PlainAttribute<'_, #fact>> { vec![#(#entries),*] }
+            pub fn list_plain(&self) -> Vec<crate::resource::shared::PlainAttribute<'_, #fact>> { vec![#(#entries),*] }
         }
     })
 }
@@ -105,15 +105,15 @@ impl AttributeField<'_> {
         let (options, value) = (&self.options, self.value_trait());
         if options.has("flatten") {
             let group = &self.field.ty;
-            return Ok(quote!(<#group as crate::resource::Attributes>::TABLE));
+            return Ok(quote!(<#group as crate::resource::shared::Attributes>::TABLE));
         }
 
         let (name, meaning, default) = (options.choose_name(self.ident), self.read_meaning()?, self.describe_default());
         let shown_as = options.get("shown_as");
-        let kind = shown_as.map_or(quote!(#value::TYPE), |kind| quote!(crate::resource::AttributeType::#kind));
+        let kind = shown_as.map_or(quote!(#value::TYPE), |kind| quote!(crate::resource::shared::AttributeType::#kind));
         let choices = options.get("choices").unwrap_or(quote!(#value::CHOICES));
         let (is_in_id, is_for_stock_modules) = (options.has("in_id"), options.has("for_stock_modules"));
-        Ok(quote!(&[crate::resource::Attribute {
+        Ok(quote!(&[crate::resource::shared::Attribute {
             name: #name,
             meaning: #meaning,
             kind: #kind,
@@ -129,15 +129,15 @@ impl AttributeField<'_> {
             [("default", quote!(Value)), ("if_omitted", quote!(Behaviour)), ("required_when", quote!(RequiredWhen))];
         for (option, variant) in variants {
             if let Some(text) = self.options.get(option) {
-                return quote!(crate::resource::AttributeDefault::#variant(#text));
+                return quote!(crate::resource::shared::AttributeDefault::#variant(#text));
             }
         }
 
         let value = self.value_trait();
         if self.options.has("required") {
-            quote!(crate::resource::AttributeDefault::Required)
+            quote!(crate::resource::shared::AttributeDefault::Required)
         } else if self.find_optional_type().is_some() {
-            quote!(crate::resource::AttributeDefault::Nothing)
+            quote!(crate::resource::shared::AttributeDefault::Nothing)
         } else {
             quote!(#value::DEFAULT)
         }
@@ -149,7 +149,7 @@ impl AttributeField<'_> {
         let read = self.options.get("read").unwrap_or(quote!(#value::read));
 
         if self.options.has("flatten") {
-            quote!(#ident: crate::resource::Attributes::read(from)?)
+            quote!(#ident: crate::resource::shared::Attributes::read(from)?)
         } else if self.find_optional_type().is_some() {
             quote!(#ident: from.read_optional(#name, |given| #read(given))?)
         } else {
@@ -161,11 +161,11 @@ impl AttributeField<'_> {
     fn add_wanted(&self) -> TokenStream {
         let (ident, name) = (self.ident, self.options.choose_name(self.ident));
         if self.options.has("flatten") {
-            quote!(crate::resource::Wanted::add_wanted(&self.#ident, wanted);)
+            quote!(crate::resource::shared::Wanted::add_wanted(&self.#ident, wanted);)
         } else if self.options.has("secret") {
-            quote!(crate::resource::WantedValue::add_to(&self.#ident.as_deref().map(crate::resource::to_digest), wanted, #name);)
+            quote!(crate::resource::shared::WantedValue::add_to(&self.#ident.as_deref().map(crate::resource::shared::to_digest), wanted, #name);)
         } else {
-            quote!(crate::resource::WantedValue::add_to(&self.#ident, wanted, #name);)
+            quote!(crate::resource::shared::WantedValue::add_to(&self.#ident, wanted, #name);)
         }
     }
 
@@ -192,7 +192,7 @@ impl AttributeField<'_> {
     /// `<T as AttributeValue>` for a field of the type `T` or `Option<T>`.
     fn value_trait(&self) -> TokenStream {
         let value = self.find_optional_type().unwrap_or(&self.field.ty);
-        quote!(<#value as crate::resource::AttributeValue>)
+        quote!(<#value as crate::resource::shared::AttributeValue>)
     }
 
     fn find_optional_type(&self) -> Option<&Type> {

@@ -18,7 +18,7 @@ pub fn derive_choice(input: &DeriveInput) -> syn::Result<TokenStream> {
     let name = &input.ident;
     let variants = Vec::from_iter(data.variants.iter().map(|variant| &variant.ident));
     Ok(quote! {
-        impl crate::resource::Choice for #name {
+        impl crate::resource::shared::Choice for #name {
             const ALL: &'static [Self] = &[#(Self::#variants),*];
             const WORDS: &'static [&'static str] = &[#(#words),*];
 

@@ -42,12 +42,12 @@ pub fn derive_fields(input: &DeriveInput) -> syn::Result<TokenStream> {
     let writes = forms.iter().map(|form| &form.write);
     Ok(quote! {
         #[automatically_derived]
-        impl crate::resource::Fields for #name {
-            fn read(reader: &mut crate::resource::FieldReader<'_>) -> Self {
+        impl crate::resource::shared::Fields for #name {
+            fn read(reader: &mut crate::resource::shared::FieldReader<'_>) -> Self {
                 match reader.choose_form(&[#(#selectors),*]) { #(#other_reads)* _ => #first_read }
             }
 
-            fn write(&self, fields: &mut crate::resource::FactFields) {
+            fn write(&self, fields: &mut crate::resource::shared::FactFields) {
                 match self { #(#writes)* }
             }
         }
@@ -68,8 +68,8 @@ fn build_form(path: &TokenStream, fields: &Fields, selectors: &Options) -> syn::
                 writes.push(quote!(fields.write(#name, #binding);));
             }
             _ => {
-                reads.push(quote!(#member: crate::resource::Fields::read(reader)));
-                writes.push(quote!(crate::resource::Fields::write(#binding, fields);));
+                reads.push(quote!(#member: crate::resource::shared::Fields::read(reader)));
+                writes.push(quote!(crate::resource::shared::Fields::write(#binding, fields);));
             }
         }
     }

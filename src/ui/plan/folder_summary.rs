@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use suil_base::core::plural::format_count;
 use suil_hosts::plan::{Operation, OperationVerb, ResourceChange, ResourceDiff};
-use suil_hosts::resource::files::path::{is_below, parent_folder};
+use suil_hosts::resource::path::{is_below, parent_folder};
 
 /// The largest number of operations of one declaration that are shown one by one.
 const SHOWN: usize = 100;

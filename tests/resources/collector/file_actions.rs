@@ -4,7 +4,7 @@ use super::posix_shells::{Shell, shells};
 use std::os::unix::fs::{MetadataExt, PermissionsExt};
 use std::path::Path;
 use suil_base::core::{PlainValue, shell};
-use suil_hosts::resource::files::path;
+use suil_hosts::resource::path;
 use suil_hosts::resource::{FactAnswer, FactFields, Facts, build_resource};
 
 /// Returns the file that the Rust side would write, taken from the diff of a plan.

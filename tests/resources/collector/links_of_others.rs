@@ -5,7 +5,7 @@ use std::fs;
 use std::os::unix::fs::{MetadataExt, PermissionsExt, lchown, symlink};
 use std::path::PathBuf;
 use suil_base::core::digest::sha256;
-use suil_hosts::resource::files::path::{ContentDetail, PathState, request_path};
+use suil_hosts::resource::path::{ContentDetail, PathState, request_path};
 
 const KIM: u32 = 65534;
 

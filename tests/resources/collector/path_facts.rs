@@ -4,7 +4,7 @@ use super::posix_shells::shells;
 use std::os::unix::fs::{PermissionsExt, symlink};
 use std::path::Path;
 use suil_base::core::digest::sha256;
-use suil_hosts::resource::files::path::{ContentDetail, PathState, PathType, request_path};
+use suil_hosts::resource::path::{ContentDetail, PathState, PathType, request_path};
 use suil_hosts::resource::{FactRequest, fact};
 
 fn root() -> tempfile::TempDir {

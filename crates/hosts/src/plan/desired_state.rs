@@ -20,9 +20,9 @@ use crate::module::{
     DeclaredFact, DerivedTexts, Module, ModuleCollector, ModuleConfig, ModuleConfigHeader, RevealedSecret,
     compare_facts,
 };
-use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::node_memory::{NodeMakeup, PendingTrigger};
 use crate::resource::node_text::redact::MADE_FROM_SECRET;
+use crate::resource::path::{PATH_FACT, PathDigest};
 use crate::resource::revocations::find_file_revocations;
 use crate::resource::yaml_wording::spell_for_yaml;
 use crate::resource::{

@@ -1,7 +1,7 @@
 //! Finds the changes of a plan that take back the work of a role which stays with Ansible.
 
 use super::{Facts, NodePlan};
-use crate::resource::files::path::PathState;
+use crate::resource::path::PathState;
 use crate::resource::{self, PartRules, PathClaim, Resource, find_edit};
 use std::sync::Arc;
 use suil_base::core::Place;

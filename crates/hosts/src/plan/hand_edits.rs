@@ -2,9 +2,9 @@
 
 use super::undo::JournalListing;
 use super::{DesiredState, NodePlan};
-use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::files::shared_content::request_digest;
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::path::{PATH_FACT, PathDigest};
 use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile, ResourceId};
 use suil_base::core::PlainValue;
 

@@ -25,14 +25,12 @@ use super::declared_resources::DeclaredResources;
 use super::declared_resources::has_parts;
 use super::module_input::ModuleInput;
 use crate::resource::TestFact;
+use crate::resource::access_paths::is_firewall_file;
 use crate::resource::accounts::owned_data::OwnedDataFact;
 use crate::resource::files::directory;
-use crate::resource::files::file_access::is_firewall_file;
-use crate::resource::files::path::PathDigest;
-use crate::resource::files::{
-    path::is_below,
-    shared_content::{list_own_digests, request_digest},
-};
+use crate::resource::files::shared_content::{list_own_digests, request_digest};
+use crate::resource::path::PathDigest;
+use crate::resource::path::is_below;
 use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
     AccountRules, FactRequest, Facts, PartRules, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,

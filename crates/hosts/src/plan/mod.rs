@@ -40,11 +40,12 @@ mod verification;
 pub use crate::catalogue::{ChosenWitness, NodeCount};
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
-pub use crate::resource::files::{path::is_below, shared_content, written_file};
+pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
 pub(crate) use crate::resource::node_tools;
 pub use crate::resource::packages::package_contents::PackageContents;
-pub use crate::resource::services::{crashing_units, service_files::ServiceFiles};
+pub use crate::resource::path::is_below;
+pub use crate::resource::services::{crashing_units, service_files::ServiceFiles, unit::list_unit_files};
 pub use crate::resource::{
     AccountRules, ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange,
     FileContent, FileCopy, FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts,
@@ -269,7 +270,7 @@ impl Operation {
     }
 
     pub fn installs_new_packages(&self) -> bool {
-        self.change.undo.stays.iter().any(|(_, why)| *why == crate::resource::packages::package_transaction::STAYS)
+        self.change.undo.stays.iter().any(|(_, why)| *why == crate::resource::package_transaction::STAYS)
     }
 
     /// True if the operation creates a resource, and its entry in the node's list covers all written files.

@@ -1,7 +1,7 @@
 //! The order of mounts: a folder is mounted before anything is put into it, whichever modules declare the two.
 
 use super::module_input::{ModuleInput, OrderEntry, list_entries, split_inputs};
-use crate::resource::files::path::is_below;
+use crate::resource::path::is_below;
 use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind, is_mount};
 use std::sync::Arc;
 

@@ -3,8 +3,8 @@
 use super::DesiredState;
 use super::leftovers::PRUNE_MODULE;
 use super::module_input::ModuleInput;
-use crate::resource::files::path::is_below;
 use crate::resource::node_memory::{ManagedList, NodeMemory, PendingTrigger, RememberedTrigger};
+use crate::resource::path::is_below;
 use crate::resource::{
     Facts, Resource, ResourceId, TriggerAction, build_resource, find_final_reason, find_swept_folder, is_edit,
 };

@@ -1,7 +1,7 @@
 //! Facts of a node on which nothing exists yet, for tests that have no node.
 
-use crate::resource::files::path::parent_folder;
-use crate::resource::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
+use crate::resource::shared::path::parent_folder;
+use crate::resource::shared::{FactAnswer, FactFields, FactRequest, Facts, PackageTool, Resource};
 use std::collections::BTreeSet;
 use std::sync::Arc;
 

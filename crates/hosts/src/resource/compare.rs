@@ -1,12 +1,12 @@
 //! Compares all resources of a module with the facts, in order.
 
-use super::files::path;
-use super::node_text::private_lines::cover_private_lines;
-use super::node_tools::check_tools;
-use super::obstacle::ask_for_accounts;
-use super::packages::package::{adds_repository, to_package_id};
-use super::packages::package_source;
-use super::{
+use crate::resource::packages::package::{adds_repository, to_package_id};
+use crate::resource::packages::package_source;
+use crate::resource::shared::changes::obstacle::ask_for_accounts;
+use crate::resource::shared::facts::node_tools::check_tools;
+use crate::resource::shared::node_text::private_lines::cover_private_lines;
+use crate::resource::shared::path;
+use crate::resource::shared::{
     ChangeNote, Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach,
     ReplacedFile, Resource, ResourceChange, ResourceId, find_kind,
 };

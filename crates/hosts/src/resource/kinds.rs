@@ -1,16 +1,18 @@
 //! The table of all kinds.
 
-use super::accounts::{authorized_key, group, sudoer, user};
-use super::commands::{command, health_check, in_force, wait};
-use super::databases::{database, database_user, grant};
-use super::fetch::{archive, checkout, download, old_releases, release};
-use super::files::{block, directory, file, line, link, replace, setting};
-use super::machine::{hostname, kernel_module, locale, reboot, sysctl, timezone};
-use super::packages::{alternative, package, python_environment, repository};
-use super::selinux::{selinux_boolean, selinux_label, selinux_port};
-use super::services::{container, cron, service, timer, unit};
-use super::storage::{filesystem, mount, swap_area, volume};
-use super::*;
+use crate::resource::accounts::{authorized_key, group, sudoer, user};
+use crate::resource::commands::{command, health_check, in_force, wait};
+use crate::resource::databases::{database, database_user, grant};
+use crate::resource::fetch::{archive, checkout, download, old_releases, release};
+use crate::resource::files::{acl, block, directory, file, line, replace, setting};
+use crate::resource::links::link;
+use crate::resource::machine::{hostname, kernel_module, locale, reboot, sysctl, timezone};
+use crate::resource::packages::{alternative, package, python_environment, repository};
+use crate::resource::selinux::{selinux_boolean, selinux_label, selinux_port};
+use crate::resource::services::{container, cron, service, timer, unit};
+use crate::resource::shared::kind_table::KindTable;
+use crate::resource::shared::*;
+use crate::resource::storage::{filesystem, mount, swap_area, volume};
 
 /// All kinds, in the order of the documentation. A new kind needs one line here.
 pub const TABLE: &[ResourceKind] = &[
@@ -21,7 +23,7 @@ pub const TABLE: &[ResourceKind] = &[
     block::KIND,
     setting::KIND,
     replace::KIND,
-    files::acl::KIND,
+    acl::KIND,
     download::KIND,
     archive::KIND,
     checkout::KIND,
@@ -62,6 +64,8 @@ pub const TABLE: &[ResourceKind] = &[
     grant::KIND,
 ];
 
+inventory::submit!(KindTable(TABLE));
+
 /// The names of all kinds.
 pub const KINDS: &[&str] = &list_kind_names();
 
@@ -73,11 +77,6 @@ const fn list_kind_names() -> [&'static str; TABLE.len()] {
         i += 1;
     }
     names
-}
-
-/// Returns the kind of this name.
-pub fn find_kind(name: &str) -> Option<&'static ResourceKind> {
-    TABLE.iter().find(|kind| kind.name == name)
 }
 
 /// True for a setting of the machine that always has some value, unless one of the `declared` resources gives it another one.

@@ -1,6 +1,7 @@
 //! Merges the declarations of one resource by several modules. Attributes that a module does not set are no conflict.
 
-use super::{FileContent, Resource, ResourceDeclaration, build_resource::build_declared};
+use crate::resource::shared::declarations::build_resource::build_declared;
+use crate::resource::shared::{FileContent, Resource, ResourceDeclaration};
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem};
 

@@ -1,7 +1,7 @@
 //! The entries of resources in the node's list, and the resources that remove them.
 
-use super::kinds::TABLE;
-use super::*;
+use crate::resource::kinds::TABLE;
+use crate::resource::shared::*;
 
 /// Returns the entry of a resource in the node's list; `None` if its kind is not listed.
 pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {

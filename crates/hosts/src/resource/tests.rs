@@ -1,7 +1,7 @@
 //! Compares resources with given facts, for changes that must not be made on the machine that runs the tests.
 
-use super::files::path;
-use super::*;
+use crate::resource::compare::plan_changes;
+use crate::resource::shared::*;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJsaAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
@@ -204,7 +204,7 @@ fn a_content_that_is_no_text_or_not_to_be_shown_is_a_digest_in_the_diff() {
 
 #[test]
 fn a_last_line_that_ends_with_a_lone_cr_is_read_alike_before_and_after_an_edit() {
-    use super::files::file_edit::trim_line_end;
+    use crate::resource::files::file_edit::trim_line_end;
     for line in ["a", "a\n", "a\r\n", "a\r"] {
         assert_eq!(trim_line_end(line.as_bytes()), b"a", "{line:?}");
     }

@@ -1,6 +1,6 @@
 //! Kinds and templates quote attributes as module code has them. This spells them for a resource that is written in YAML.
 
-use super::kinds::TABLE;
+use crate::resource::kinds::TABLE;
 use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use suil_base::core::Problem;
 

@@ -6,7 +6,7 @@ use super::resource_value::{add_call_place, declare_with_content};
 use crate::module::source_files::list_empty_folders;
 use crate::resource::FileContent;
 use crate::resource::files::folder_content::{OF_TREE, is_placeholder_file};
-use crate::resource::files::path::{format_mode, is_below, parse_mode};
+use crate::resource::path::{format_mode, is_below, parse_mode};
 use indexmap::IndexMap;
 use starlark::values::Value;
 use starlark::values::list::AllocList;

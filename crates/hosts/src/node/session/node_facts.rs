@@ -7,7 +7,7 @@ use super::session_response::{self, SessionResponse};
 use super::text_limit::{self, ResponseMemoryShare};
 use crate::built_in_files::read_collector_file;
 use crate::node::{NodeFailure, NodeTarget, SessionContext};
-use crate::resource::files::path::BundledRequests;
+use crate::resource::path::BundledRequests;
 use crate::resource::{FactRequest, Facts, fact};
 use std::collections::BTreeMap;
 use std::time::Duration;

@@ -4,9 +4,9 @@ use super::{DesiredState, ModuleState};
 use crate::plan::NodePlan;
 use crate::plan::module_input::ModuleInput;
 use crate::resource::files::file;
-use crate::resource::files::path::{ContentDetail, list_folders_above, request_path};
 use crate::resource::node_memory::{NodeMemory, PublicLines};
 use crate::resource::node_text::named_secrets::cover_named_secrets;
+use crate::resource::path::{ContentDetail, list_folders_above, request_path};
 use crate::resource::services::unit;
 use crate::resource::{
     ActionCode, FactRequest, Facts, OperationVerb, Resource, ResourceChange, SecretParts, add_secret_parts, find_edit,

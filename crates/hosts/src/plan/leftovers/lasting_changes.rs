@@ -4,12 +4,13 @@
 use super::service_settings::SETTING_REASON;
 use super::staying_data::StayingData;
 use super::{Leftover, LeftoverReport, Leftovers};
-use crate::resource::files::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
+use crate::resource::access_paths::is_access_path;
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
-use crate::resource::files::{file_access::is_access_path, shared_content::is_crontab};
+use crate::resource::files::shared_content::is_crontab;
 use crate::resource::kinds::is_machine_setting;
 use crate::resource::node_memory::FileBeforeEdit;
 use crate::resource::node_memory::{NodeMemory, RememberedEdit, name_secret_edit_subject, name_subject};
+use crate::resource::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::{

@@ -2,9 +2,9 @@
 
 use super::{Leftover, Leftovers, RESTORED};
 use crate::resource::TestFact;
-use crate::resource::files::path::{ContentDetail, PathState, request_path};
-use crate::resource::files::reverted_link::RevertedLink;
+use crate::resource::links::reverted_link::RevertedLink;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
+use crate::resource::path::{ContentDetail, PathState, request_path};
 use crate::resource::{FactRequest, Facts, RemovalTurn, originals::list_replaced_files};
 use std::sync::Arc;
 

@@ -3,8 +3,8 @@
 
 use super::leftover_rights::recall_old_rights;
 use super::{Leftover, Leftovers};
+use crate::resource::access_paths;
 use crate::resource::accounts::group::{MEMBER, has_member};
-use crate::resource::files::file_access;
 use crate::resource::node_memory::{MEMBERSHIP, ManagedList, ManagedOrigin, NodeMemory};
 use crate::resource::{Facts, PlannedEffects, RemovalTurn, Resource, ResourceId, build_resource, to_membership_id};
 use crate::resource::{find_uid, find_user_attributes};
@@ -54,7 +54,7 @@ impl Leftovers {
         let mut by_user: BTreeMap<&str, BTreeMap<&str, Vec<ResourceId>>> = BTreeMap::new();
         for (entry, origin) in memory.managed.iter().filter(|(id, _)| [MEMBERSHIP, MEMBER].contains(&id.kind())) {
             let Some((user, group)) = entry.name().split_once(": ") else { continue };
-            let is_way_to_root = user == ssh_user && file_access::GROUPS.contains(&group);
+            let is_way_to_root = user == ssh_user && access_paths::GROUPS.contains(&group);
 
             if self.knows_all_data
                 && origin == ManagedOrigin::Made
@@ -76,7 +76,7 @@ impl Leftovers {
                     id: to_membership_id(user, &groups.join(", ")),
                     removal,
                     entries: entries.into_values().flatten().collect(),
-                    has_admin_group: groups.iter().any(|group| file_access::GROUPS.contains(group)),
+                    has_admin_group: groups.iter().any(|group| access_paths::GROUPS.contains(group)),
                 }
             }));
         }

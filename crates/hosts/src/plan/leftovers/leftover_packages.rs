@@ -47,7 +47,7 @@ impl<'a> PackageSurvey<'a> {
         let leaving = Vec::from_iter(self.dropped.iter().map(String::as_str).chain(absent)).join(" ");
 
         let graph = build_graph_command(self.tool, self.resources, self.facts);
-        let (tool, coming) = (self.tool.rules().name, quote_coming_packages(self.resources, self.facts));
+        let (tool, coming) = (self.tool.name(), quote_coming_packages(self.resources, self.facts));
         format!("{graph}survey_orphans {tool} {} {coming}\n", shell::quote(&leaving))
     }
 
@@ -65,7 +65,7 @@ impl<'a> PackageSurvey<'a> {
         let memory = NodeMemory::read(self.facts);
         let paths = list_replaced_files(&memory.managed).filter(|path| !self.leftovers.declared.has_path(path));
 
-        format!("survey_contents {}\n", shell::join([self.tool.rules().name, &names].into_iter().chain(paths)))
+        format!("survey_contents {}\n", shell::join([self.tool.name(), &names].into_iter().chain(paths)))
     }
 
     /// Completes the leftovers with the answer to the second question.
@@ -260,7 +260,7 @@ impl Leftovers {
 }
 
 pub(super) fn build_graph_command(tool: PackageTool, resources: &[Arc<dyn Resource>], facts: &Facts) -> String {
-    format!("survey_packages {} {}\n", tool.rules().name, quote_coming_packages(resources, facts))
+    format!("survey_packages {} {}\n", tool.name(), quote_coming_packages(resources, facts))
 }
 
 fn quote_coming_packages(resources: &[Arc<dyn Resource>], facts: &Facts) -> String {

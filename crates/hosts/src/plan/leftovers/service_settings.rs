@@ -3,9 +3,9 @@
 
 use super::{Leftover, Leftovers, exists};
 use crate::resource::TestFact;
-use crate::resource::files::path::parent_folder;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
 use crate::resource::originals::list_replaced_files;
+use crate::resource::path::parent_folder;
 use crate::resource::services::service::{REVIVAL_ENTRY, UnitState, add_suffix, find_template};
 use crate::resource::services::service_files::{ChangedPath, ServiceFiles};
 use crate::resource::services::unit::find_unit_of_path;

@@ -2,8 +2,8 @@
 
 use super::{LeftoverReport, Leftovers};
 use crate::resource::databases::{database, database_user::list_grants_of_owner};
-use crate::resource::files::path::{ContentDetail, PathState, PathType, is_below, request_path};
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::path::{ContentDetail, PathState, PathType, is_below, request_path};
 use crate::resource::{FactRequest, Facts, Resource, ResourceId, find_exclusive_folder, find_swept_folder};
 use std::sync::Arc;
 

@@ -5,7 +5,7 @@ use crate::catalogue::NodeEntry;
 use crate::plan::{
     CollectedFacts, DesiredState, ForceReason, ModuleHistory, NodePlan, Operation, desired_state::ModuleState,
 };
-use crate::resource::files::path::PathDigest;
+use crate::resource::path::PathDigest;
 use crate::resource::{FactAnswer, Facts, Resource};
 use serde::Serialize;
 use std::collections::BTreeMap;

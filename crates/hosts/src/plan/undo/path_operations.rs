@@ -4,8 +4,8 @@ use super::journal_report::{JournalRecord, SavedThing};
 use super::path_facts::PathKind;
 use super::restore_paths::PathRestore;
 use super::{UndoPlanner, UndoTurn};
-use crate::resource::files::file_access::is_access_path;
-use crate::resource::files::path::{is_below, parent_folder};
+use crate::resource::access_paths::is_access_path;
+use crate::resource::path::{is_below, parent_folder};
 use crate::resource::{
     NodeState, OperationAction, OperationVerb, ResourceChange, ResourceDiff, ResourceId, TextDiff, Undo,
     cover_possible_secrets,

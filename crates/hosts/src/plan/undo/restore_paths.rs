@@ -3,7 +3,7 @@
 use super::UndoPlanner;
 use super::journal_report::{EarlierPath, JournalRecord, SavedThing};
 use super::path_facts::{PathAttributes, PathFacts, PathKind};
-use crate::resource::files::path::{is_below, parent_folder};
+use crate::resource::path::{is_below, parent_folder};
 use crate::resource::{NodeState, ScriptTurn};
 use indexmap::IndexMap;
 use std::collections::{HashMap, HashSet};

@@ -1,7 +1,7 @@
 //! The limits of an account in /etc/shadow: its last day, and the age of its password.
 
 use super::user_fact::Account;
-use crate::resource::{AttributeDiff, Attributes, GivenAttribute, Wanted};
+use crate::resource::shared::{AttributeDiff, Attributes, GivenAttribute, Wanted};
 use chrono::{Days, NaiveDate};
 use suil_base::core::{PlainValue, Problem};
 

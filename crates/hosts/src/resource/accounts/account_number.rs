@@ -1,6 +1,6 @@
 //! The numbers of users and groups: `uid` and `gid`.
 
-use crate::resource::{GivenAttribute, Resource};
+use crate::resource::shared::{GivenAttribute, Resource};
 use suil_base::core::Problem;
 
 pub fn read_account_id(given: &GivenAttribute<'_>) -> Result<i64, Problem> {

@@ -2,8 +2,10 @@
 
 use super::key_removal;
 use super::keys_fact::{KeysFact, UserKeys, read_keys, request_keys};
+use super::user;
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::changes::revocations;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "authorized_key",
@@ -69,22 +71,6 @@ pub fn build_key_name(user: &str, kind: &str, body: &str) -> String {
 /// The user in the name of such a resource.
 pub fn find_key_user(name: &str) -> &str {
     name.split_once(": ").map_or(name, |(user, _)| user)
-}
-
-/// The type and body of the key in a line. The options before them may contain quoted spaces.
-pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
-    let mut quoted = false;
-    let mut words = line.split(|c: char| {
-        quoted ^= c == '"';
-        c.is_ascii_whitespace() && !quoted
-    });
-    let is_type = |word: &&str| {
-        ["ssh-", "ecdsa-", "sk-ssh-", "sk-ecdsa-"].iter().any(|start| word.starts_with(start)) && !word.contains('=')
-    };
-    let kind = words.by_ref().find(is_type)?;
-    let body = words.find(|word| !word.is_empty())?;
-    let base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
-    (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
 }
 
 impl_declared!(AuthorizedKeyResource, KIND.name);

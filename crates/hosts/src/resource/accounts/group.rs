@@ -3,8 +3,7 @@
 use super::account_number::{read_account_id, warn_of_new_number};
 use super::owned_data::OwnedDataFact;
 use crate::impl_declared;
-use crate::resource::files::{file_access, path};
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -216,7 +215,7 @@ impl GroupResource {
     /// Rules of sshd and sudo can name any group, to admit its members or to refuse them.
     fn may_cut_access(&self, old_members: &[String], facts: &Facts) -> bool {
         let mut members = old_members.iter().chain(self.attributes.members.iter().flatten());
-        file_access::GROUPS.contains(&self.name()) || members.any(|user| *user == facts.ssh_user)
+        access_paths::GROUPS.contains(&self.name()) || members.any(|user| *user == facts.ssh_user)
     }
 
     fn remove(&self, found: &GroupEntry, facts: &Facts) -> ResourceChange {

@@ -1,10 +1,10 @@
 //! Removes a key of a user. The node's list identifies it by its type and last characters.
 
-use super::authorized_key::{build_key_name, find_key_user, parse_public_key};
+use super::authorized_key::{build_key_name, find_key_user};
 use super::keys_fact::{KeysFact, read_keys};
 use super::user;
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub use super::keys_fact::request_keys;
 

@@ -1,6 +1,6 @@
 //! What a node says about the keys with which a user may log in.
 
-use crate::resource::{FactRequest, Facts, Fields, non_empty};
+use crate::resource::shared::{FactRequest, Facts, Fields, non_empty};
 
 #[derive(Fields)]
 pub enum KeysFact {

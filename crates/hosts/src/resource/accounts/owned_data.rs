@@ -1,6 +1,6 @@
 //! The files that a system account owns. The next account would get its number, and so its data.
 
-use crate::resource::{FactRequest, Fields, Resource};
+use crate::resource::shared::{FactRequest, Fields, Resource};
 
 #[derive(Fields)]
 pub struct OwnedDataFact {

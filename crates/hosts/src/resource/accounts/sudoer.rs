@@ -2,8 +2,8 @@
 
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::node_memory::{ListState, NodeMemory};
-use crate::resource::*;
+use crate::resource::shared::node_memory::{ListState, NodeMemory};
+use crate::resource::shared::*;
 use crate::{file_content_methods, impl_declared};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -176,7 +176,7 @@ impl SudoerResource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::FactFields;
+    use crate::resource::shared::FactFields;
 
     #[test]
     fn a_later_rule_for_a_group_does_not_ask_a_free_user_for_the_password() {

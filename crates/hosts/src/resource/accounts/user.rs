@@ -6,13 +6,14 @@ use super::keys_fact::read_keys;
 use super::owned_data::OwnedDataFact;
 use super::user_attributes::UserAttributes;
 use super::user_change::UserComparison;
+use super::user_change::to_membership_id;
 use super::user_fact::{Account, OwnKey, PasswdEntry, ShellFile, UserFact, UserState};
 use super::{authorized_key, group, key_removal};
 use crate::impl_declared;
-use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
-use crate::resource::node_memory::NodeMemory;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
-use crate::resource::*;
 use suil_base::core::digest;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -194,7 +195,7 @@ impl AccountRules for UserResource {
         }
 
         // One of several keys may belong to someone else.
-        let mut parts: Vec<_> = files::file_access::GROUPS.iter().map(|group| self.to_membership(group)).collect();
+        let mut parts: Vec<_> = access_paths::GROUPS.iter().map(|group| self.to_membership(group)).collect();
         if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
             parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
         }

@@ -3,7 +3,7 @@
 use super::account_limits::AccountLimits;
 use super::account_number::read_account_id;
 use super::user_fact::PasswdEntry;
-use crate::resource::{Attributes, Ensure, GivenAttribute, Wanted};
+use crate::resource::shared::{Attributes, Ensure, GivenAttribute, Wanted};
 use suil_base::core::Problem;
 use suil_base::data::secret::NO_KEY;
 

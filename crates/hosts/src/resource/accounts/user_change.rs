@@ -5,10 +5,10 @@ use super::group::{self, directory_service_problem};
 use super::user_attributes::UserAttributes;
 use super::user_fact::{Account, OwnKey, UNREADABLE, UserFact, UserState};
 use super::user_login::{HomeStep, ShellState, ask_for_services, check_login_shell, plan_home, refuses_logins};
-use crate::resource::files::path::unknown_state_problem;
-use crate::resource::node_memory::{MEMBERSHIP, NodeMemory};
+use crate::resource::shared::node_memory::{MEMBERSHIP, NodeMemory};
+use crate::resource::shared::path::unknown_state_problem;
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below::check_leaving_home;
-use crate::resource::*;
 use indexmap::IndexMap;
 use suil_base::core::digest;
 

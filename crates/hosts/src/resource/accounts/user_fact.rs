@@ -1,6 +1,6 @@
 //! What a node says about a user.
 
-use crate::resource::{Choice, Fields};
+use crate::resource::shared::{Choice, Fields};
 
 /// The value of a field that only root can read.
 pub const UNREADABLE: &str = "unreadable";

@@ -1,7 +1,7 @@
 //! Checks what a user needs to log in: a home folder and a login shell.
 
 use super::user_fact::{Account, PasswdEntry, ShellFile};
-use crate::resource::{AttributeDiff, Effect, Obstacle, PlannedEffects, Resource, ResourceDiff};
+use crate::resource::shared::{AttributeDiff, Effect, Obstacle, PlannedEffects, Resource, ResourceDiff};
 use suil_base::core::Problem;
 
 /// The change of an existing user's home folder.
@@ -129,7 +129,7 @@ pub fn check_login_shell(
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::build_resource;
+    use crate::resource::shared::build_resource;
     use suil_base::core::PlainValue;
 
     #[test]

@@ -5,9 +5,9 @@ use super::script_failures::{find_interpreter, prepare_script};
 use super::script_lines::build_numbered_script;
 use super::unfinished_command::StartNote;
 use crate::impl_declared;
-use crate::resource::files::path::{self, ContentDetail, PathState, PathType};
-use crate::resource::services::job_user::{check_job_user, request_account};
-use crate::resource::*;
+use crate::resource::shared::facts::job_user::{check_job_user, request_account};
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

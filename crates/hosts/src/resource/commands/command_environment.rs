@@ -1,6 +1,6 @@
 //! The environment variables of a command.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 /// Names and values. A value may be a secret, so a wanted state has its digest.

@@ -1,6 +1,6 @@
 //! The user, the environment and the attempts of a command: for the resource `command`, and for `run()` in `deploy()`.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
 use suil_base::core::shell;

@@ -1,6 +1,6 @@
 //! Attributes that exclude each other.
 
-use crate::resource::ResourceAttributes;
+use crate::resource::shared::ResourceAttributes;
 use suil_base::core::Problem;
 
 /// Refuses more than one of them. Each item is the name of an attribute if that is given.

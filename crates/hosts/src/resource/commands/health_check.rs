@@ -1,9 +1,9 @@
 //! `health_check`: something that must work after a run. It is never an operation.
 
 use super::exclusive_attributes::check_exclusive;
-use super::probe::{PortOrPath, Probe, ProbeAttributes};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::changes::probe::{PortOrPath, ProbeAttributes};
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::shell;
 

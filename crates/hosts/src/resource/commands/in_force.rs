@@ -3,8 +3,8 @@
 use super::command_settings::ScriptGuard;
 use super::exclusive_attributes::check_exclusive;
 use crate::impl_declared;
-use crate::resource::files::path::add_place;
-use crate::resource::*;
+use crate::resource::shared::path::add_place;
+use crate::resource::shared::*;
 use suil_base::core::{ProblemSubject, problem::ProblemKind, shell};
 
 pub const KIND: ResourceKind = ResourceKind {

@@ -6,7 +6,6 @@ pub mod command_settings;
 mod exclusive_attributes;
 pub(super) mod health_check;
 pub mod in_force;
-pub(super) mod probe;
 pub mod script_failures;
 pub mod script_lines;
 pub(super) mod unfinished_command;

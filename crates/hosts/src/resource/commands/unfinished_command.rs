@@ -1,7 +1,7 @@
 //! The node notes each start of a command with `creates`, because a command that fails halfway may have made that path already.
 
-use crate::resource::node_memory::build_node_key;
-use crate::resource::{FactRequest, Facts, Fields, OperationAttempts};
+use crate::resource::shared::node_memory::build_node_key;
+use crate::resource::shared::{FactRequest, Facts, Fields, OperationAttempts};
 use suil_base::core::shell;
 
 const FACT: &str = "unfinished";

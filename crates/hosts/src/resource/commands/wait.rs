@@ -1,8 +1,7 @@
 //! `wait`: waits for a port, a path, an answer or a command after the resources that it needs have changed.
 
-use super::probe::Probe;
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
 
@@ -21,23 +20,6 @@ pub const KIND: ResourceKind = ResourceKind {
     removal: None,
     mount_order: MountOrder::ByPath,
 };
-
-/// The attributes of a `wait`, and `ready` of a service.
-#[derive(Clone, PartialEq, Eq, Debug, Attributes)]
-pub struct WaitCondition {
-    #[attribute(flatten)]
-    pub probe: Probe,
-    /// How long to wait before the node fails.
-    #[attribute(default = "60s")]
-    pub timeout: Duration,
-}
-
-impl WaitCondition {
-    pub fn describe(&self) -> PlainValue {
-        let (key, value) = self.probe.describe();
-        PlainValue::from_texts([(key, value.as_str()), ("timeout", &format_duration(self.timeout))])
-    }
-}
 
 /// The time that the node has in addition, since its last attempt may begin right before the end.
 const GRACE: Duration = Duration::from_secs(60);

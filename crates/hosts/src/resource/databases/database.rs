@@ -3,7 +3,7 @@
 use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};
 use super::sql_answer::{QueryState, SqlAnswer, SqlRow, show_steps};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 
 pub const KIND: ResourceKind = ResourceKind {

@@ -1,7 +1,7 @@
 //! Database servers on a node: the queries about their state, and the statements that change it. Both go through the
 //! server's local socket, as the server's own user.
 
-use crate::resource::{Choice, FileContent, OperationAction, Resource, ResourceAttributes};
+use crate::resource::shared::{Choice, FileContent, OperationAction, Resource, ResourceAttributes};
 use suil_base::core::{Problem, digest, secret_digest};
 
 /// The kind of request for the result of a query.

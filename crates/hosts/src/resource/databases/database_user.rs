@@ -8,9 +8,9 @@ use super::mariadb_user;
 use super::password_verifier::{StoredPassword, build_new_scram_verifier};
 use super::sql_answer::{SqlAnswer, SqlRow};
 use crate::impl_declared;
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::revocations::OLD_PASSWORD;
-use crate::resource::*;
+use crate::resource::shared::changes::revocations::OLD_PASSWORD;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 use std::fmt::Write;
 

@@ -1,7 +1,7 @@
 //! The attributes of a `database_user`, in PostgreSQL and in MariaDB.
 
 use super::database_server::DatabaseServer;
-use crate::resource::{Attributes, Ensure, Wanted};
+use crate::resource::shared::{Attributes, Ensure, Wanted};
 use std::collections::BTreeSet;
 use suil_base::core::PlainValue;
 

@@ -9,7 +9,7 @@ use super::mariadb_grant;
 use super::postgresql_grant::{self, EVERYONE};
 use super::sql_answer::{SqlAnswer, expect_creation, show_steps};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "grant",

@@ -1,8 +1,8 @@
 //! The attributes of a `grant`, and what a server says about it. PostgreSQL and MariaDB share both.
 
 use super::database_server::DatabaseServer;
-use crate::resource::attributes::add_suggestion;
-use crate::resource::*;
+use crate::resource::shared::declarations::attributes::add_suggestion;
+use crate::resource::shared::*;
 
 #[derive(Clone, Debug, Attributes, Wanted)]
 pub struct GrantAttributes {

@@ -3,7 +3,7 @@
 //! All grants of a user in a database share the entry `USER on DATABASE`, whose removal revokes all rights there. Each grant
 //! also has one for its scope, such as `USER on DATABASE.*`, so that a plan names the old rights of a grant that has shrunk.
 
-use crate::resource::ResourceId;
+use crate::resource::shared::ResourceId;
 
 /// Separates the user from the database.
 pub const ON: &str = " on ";

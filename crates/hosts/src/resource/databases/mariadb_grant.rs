@@ -4,7 +4,7 @@
 use super::database_server::{DatabaseServer, check_host, check_sql_name, fill_query, quote_names};
 use super::database_user_attributes::LOCALHOST;
 use super::grant_attributes::{Grant, GrantAttributes, GrantFact, Right};
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 
 const QUERY: &str = include_str!("sql/mariadb-grant.sql");

@@ -5,8 +5,8 @@ use super::database_user_attributes::{DatabaseUserAttributes, LOCALHOST};
 use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use super::sql_answer::{SqlAnswer, SqlRow};
 use crate::impl_declared;
-use crate::resource::revocations::OLD_PASSWORD;
-use crate::resource::*;
+use crate::resource::shared::changes::revocations::OLD_PASSWORD;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 use suil_base::core::digest;
 

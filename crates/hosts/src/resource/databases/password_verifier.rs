@@ -1,6 +1,6 @@
 //! Verifiers: the form in which database servers store passwords.
 
-use crate::resource::Fields;
+use crate::resource::shared::Fields;
 use base64::{Engine, engine::general_purpose::STANDARD};
 use curve25519_dalek::edwards::EdwardsPoint;
 use hmac::{Hmac, KeyInit, Mac};

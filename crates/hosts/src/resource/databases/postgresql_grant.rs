@@ -2,7 +2,7 @@
 
 use super::database_server::{DatabaseServer, check_sql_name, fill_query};
 use super::grant_attributes::{Grant, GrantAttributes, GrantFact, Right};
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::collections::BTreeSet;
 
 const SERVER: DatabaseServer = DatabaseServer::PostgreSql;

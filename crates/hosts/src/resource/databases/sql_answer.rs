@@ -1,7 +1,7 @@
 //! Queries to a database server, and what their answers mean for a plan.
 
 use super::database_server::{DatabaseServer, SQL_FACT};
-use crate::resource::*;
+use crate::resource::shared::*;
 
 /// Marks the cluster that `postgresql_client` uses. The facts of the plan that creates it are about the previous cluster.
 const CLUSTER_MARK: &str = "/main/chosen-by-suil";

@@ -8,8 +8,8 @@ use super::web_source;
 use crate::impl_declared;
 use crate::resource::files::file;
 use crate::resource::files::folder_content::PathList;
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
-use crate::resource::*;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {

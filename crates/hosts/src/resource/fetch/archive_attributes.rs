@@ -1,7 +1,7 @@
 //! The attributes of an `archive`, and its source.
 
 use super::web_source;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Debug, Attributes, Wanted)]
 pub struct ArchiveAttributes {

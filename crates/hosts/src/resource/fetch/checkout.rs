@@ -5,8 +5,9 @@ use super::checkout_attributes::CheckoutAttributes;
 use super::checkout_fact::{CheckoutFact, FolderState, Git, GitClone, LocalRefs};
 use crate::impl_declared;
 use crate::resource::files::other_writer;
+use crate::resource::shared::changes::originals;
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
-use crate::resource::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

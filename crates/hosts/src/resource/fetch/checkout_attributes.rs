@@ -1,6 +1,6 @@
 //! The attributes of a `checkout`.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Debug, Attributes, Wanted)]
 pub struct CheckoutAttributes {

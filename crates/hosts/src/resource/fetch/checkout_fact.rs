@@ -1,6 +1,6 @@
 //! The answer of `facts_checkout` about a folder.
 
-use crate::resource::{Choice, FieldValue, Fields};
+use crate::resource::shared::{Choice, FieldValue, Fields};
 
 #[derive(Fields)]
 pub struct CheckoutFact {

@@ -1,12 +1,12 @@
 //! `download`: a file from a web server.
 
 use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
-use super::web_source::{self, ControlDownload};
+use super::web_source;
 use crate::impl_declared;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::files::path::{self, PathState};
-use crate::resource::*;
+use crate::resource::shared::path::{self, PathState};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

@@ -3,8 +3,10 @@
 //! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address. SHA256 is
 //! `-` for a trusted download.
 
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::{Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, ScopeRules, Undo};
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::{
+    Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, ScopeRules, Undo,
+};
 use suil_base::core::{digest, shell};
 
 const ENTRY: &str = "address";

@@ -3,9 +3,8 @@
 
 use super::release::{find_release_path, find_release_source};
 use crate::impl_declared;
-use crate::resource::files::path;
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::*;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "old_releases",

@@ -5,9 +5,8 @@ use super::checkout;
 use crate::impl_declared;
 use crate::resource::commands::command_settings::{CommandEnvironment, read_timeout, read_user};
 use crate::resource::commands::script_failures::prepare_script;
-use crate::resource::files::path;
-use crate::resource::services::job_user::{check_job_user, request_account};
-use crate::resource::*;
+use crate::resource::shared::facts::job_user::{check_job_user, request_account};
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::{digest, shell};
 

@@ -1,24 +1,6 @@
 //! The common parts of `download`, `archive` and `checkout`: addresses, digests, and the program that downloads on a node.
 
-use crate::resource::*;
-
-/// A download by the control machine, for nodes that cannot reach the server. suil uploads the file.
-#[derive(Clone, PartialEq, Eq)]
-pub struct ControlDownload {
-    pub url: String,
-    /// `Name: value`; secret.
-    pub headers: Vec<String>,
-    pub sha256: Option<String>,
-    /// Those of the OpenPGP keys that the file must contain, and no others. Empty: it can be anything.
-    pub fingerprints: Vec<String>,
-}
-
-impl std::fmt::Debug for ControlDownload {
-    /// Never prints the headers.
-    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
-        write!(f, "ControlDownload({}, {} headers)", self.url, self.headers.len())
-    }
-}
+use crate::resource::shared::*;
 
 /// The program with which a node downloads.
 #[derive(Fields)]

@@ -1,9 +1,10 @@
 //! `recursive` of `directory`: the owner, group and mode of everything below a folder.
 
 use super::file::format_attribute_names;
-use super::file_access::{DesiredAccess, contains_access_path};
+use super::file_access::DesiredAccess;
 use super::folder_content::PathList;
-use crate::resource::*;
+use crate::resource::shared::access_paths::contains_access_path;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 /// The wanted access of everything below a folder.

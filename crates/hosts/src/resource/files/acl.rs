@@ -1,9 +1,9 @@
 //! `acl`: the rights of one user or group in the access control list of a file or a folder. Other entries stay.
 
-use super::path::{self, ContentDetail, PathState, PathType};
 use crate::impl_declared;
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::*;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

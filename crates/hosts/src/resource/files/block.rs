@@ -5,7 +5,7 @@ use super::file_edit::{
     ContentRewrite, FileEdit, build_line, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
 };
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::borrow::Cow;
 use suil_base::core::shell;
 

@@ -1,9 +1,9 @@
 //! A `file` whose `source` is another file of the node.
 
 use super::file::FileResource;
-use super::path::{self, ContentDetail, PathState, PathType};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use std::path::PathBuf;
 use suil_base::core::shell;
 

@@ -5,11 +5,11 @@ use super::access_below::AccessBelow;
 use super::file::FileResource;
 use super::file_access::DesiredAccess;
 use super::folder_content::{ExclusiveFolder, PathList};
-use super::path::{self, ContentDetail, PathState, PathType};
 use crate::impl_declared;
-use crate::resource::node_memory::NodeMemory;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
-use crate::resource::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

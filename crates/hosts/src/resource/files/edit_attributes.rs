@@ -1,6 +1,6 @@
 //! The attributes that the kinds which edit a file share.
 
-use crate::resource::{AttributeValue, Attributes, Choice, GivenAttribute};
+use crate::resource::shared::{AttributeValue, Attributes, Choice, GivenAttribute};
 use regex::bytes::{Regex, RegexBuilder};
 use suil_base::core::Problem;
 

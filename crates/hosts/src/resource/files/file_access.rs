@@ -1,10 +1,8 @@
 //! The desired owner, group and mode of a path.
 
-pub use super::access_paths::*;
-
 use super::file::format_attribute_names;
-use super::path::{self, PathAccess, PathState, PathType, format_mode};
-use crate::resource::{
+use crate::resource::shared::path::{self, PathAccess, PathState, PathType, format_mode};
+use crate::resource::shared::{
     AttributeDiff, Facts, Mode, NodeState, OperationAction, Ownership, ResourceChange, ResourceDiff, Undo,
 };
 use std::borrow::Cow;

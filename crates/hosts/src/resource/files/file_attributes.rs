@@ -5,7 +5,7 @@ use super::file::{FileResource, KIND};
 use super::file_access::DesiredAccess;
 use super::kept_lines::KeptLines;
 use super::{copied_file, directory};
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Attributes)]
 pub struct FileAttributes {

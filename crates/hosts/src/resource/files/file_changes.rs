@@ -1,11 +1,12 @@
 //! Compares a file with the state of its path, and builds the changes that write it, set its access or remove it.
 
 use super::ChangeResult;
-use super::file::{FileResource, SHOWN, build_put_script, decode_text};
+use super::file::{FileResource, SHOWN, decode_text};
 use super::file_access::{format_new_mode, give_to_folder_owner};
-use super::path::{self, PathState, PathType};
-use crate::resource::originals::LARGEST;
-use crate::resource::*;
+use crate::resource::shared::changes::originals::LARGEST;
+use crate::resource::shared::changes::put_script::build_put_script;
+use crate::resource::shared::path::{self, PathState, PathType};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 impl FileResource {

@@ -2,13 +2,14 @@
 
 use super::block::BlockResource;
 use super::edit_attributes::EditOptions;
-use super::file::{build_staging_script, build_validation_script, decode_text};
+use super::file::decode_text;
 use super::file_access::{self, DesiredAccess};
 use super::line::LineResource;
-use super::path::{self, ContentDetail, PathState, PathType};
 use super::replace::ReplaceResource;
 use super::setting::SettingResource;
-use crate::resource::*;
+use crate::resource::shared::changes::put_script::{build_staging_script, build_validation_script};
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use std::borrow::Cow;
 use suil_base::core::{CollectMap, shell};
 
@@ -289,7 +290,7 @@ impl FileEdit {
             guard: Some(CommandGuard::only_if(&is_needed, "the file needs no change")),
             brings: vec![Effect::Path(self.path.clone()), Effect::Unread(self.path.clone())],
             replaces: vec![ReplacedFile::new(&self.path, FoundFile::Missing)],
-            guards_access: file_access::is_access_path(&self.path),
+            guards_access: access_paths::is_access_path(&self.path),
             ..ResourceChange::default()
         }
     }
@@ -347,4 +348,12 @@ pub fn join_lines<'a>(lines: impl IntoIterator<Item = &'a Cow<'a, [u8]>>, end: &
         out.extend_from_slice(line);
     }
     out
+}
+
+/// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
+pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
+    match resource.hashed_contents().first().filter(|_| !is_edit(resource)) {
+        Some(content) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),
+        None => Vec::from_iter(list_wanted_lines(resource, facts)),
+    }
 }

@@ -1,10 +1,10 @@
 //! Lists of the paths in a folder, and `only` of `directory`: the paths that may be in it.
 
-use super::path::is_below;
-use super::{directory, file, file_access, path};
-use crate::resource::node_memory::{ManagedList, NodeMemory};
+use super::{directory, file};
+use crate::resource::shared::node_memory::{ManagedList, NodeMemory};
+use crate::resource::shared::path::is_below;
+use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
-use crate::resource::*;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
 use suil_base::core::shell;
@@ -213,7 +213,7 @@ impl ExclusiveFolder {
             action: OperationAction::script(script),
             undo: strays.build_removal_undo(),
             replaces: vec![ReplacedFile::new(&self.folder, FoundFile::Folder(outer))],
-            guards_access: file_access::contains_access_path(&self.folder),
+            guards_access: access_paths::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }))
     }
@@ -229,7 +229,7 @@ impl ExclusiveFolder {
             undo: Undo::of_removals(),
             guard: Some(CommandGuard::only_if(&format!("has_strays {arguments}"), "nothing was added")),
             judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
-            guards_access: file_access::contains_access_path(&self.folder),
+            guards_access: access_paths::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }
     }

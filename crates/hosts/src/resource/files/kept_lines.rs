@@ -1,6 +1,6 @@
 //! `keep_lines` of a file: some lines of a file that suil replaces stay in the new content.
 
-use crate::resource::{FileContent, ResourceAttributes};
+use crate::resource::shared::{FileContent, ResourceAttributes};
 use regex::Regex;
 use suil_base::core::Problem;
 

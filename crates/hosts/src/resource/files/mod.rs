@@ -1,7 +1,6 @@
 //! Files, folders, symlinks, and parts of files.
 
 mod access_below;
-mod access_paths;
 pub(super) mod acl;
 pub(super) mod block;
 pub(super) mod copied_file;
@@ -15,13 +14,10 @@ pub mod file_edit;
 pub mod folder_content;
 mod kept_lines;
 pub(super) mod line;
-pub(super) mod link;
 pub(super) mod other_writer;
-pub mod path;
 pub(super) mod path_conflict;
 pub(super) mod replace;
 pub mod reverted_edit;
-pub mod reverted_link;
 pub(super) mod setting;
 pub mod setting_separator;
 pub mod shared_content;
@@ -29,4 +25,4 @@ pub mod tree_places;
 pub mod written_file;
 
 /// The changes that a part of a comparison finds.
-type ChangeResult = Result<Vec<super::ResourceChange>, suil_base::core::Problem>;
+type ChangeResult = Result<Vec<crate::resource::shared::ResourceChange>, suil_base::core::Problem>;

@@ -1,7 +1,7 @@
 //! Another user who can change a folder in which suil runs git or pip. The node checks that again before it runs them.
 
-use super::path::is_below;
-use crate::resource::{ChangeNote, PlannedEffects, Resource};
+use crate::resource::shared::path::is_below;
+use crate::resource::shared::{ChangeNote, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
 /// `writer` is the node's sentence about that user, or empty. Returns a note if an earlier operation may take that access away.

@@ -2,8 +2,8 @@
 
 use super::directory::{DirectoryResource, find_exclusive_folder};
 use super::file_edit::is_edit;
-use super::path;
-use crate::resource::{PathClaim, Resource};
+use crate::resource::shared::path;
+use crate::resource::shared::{PathClaim, Resource};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
@@ -95,7 +95,7 @@ fn conflict_problem(whole: &dyn Resource, other: &dyn Resource) -> Problem {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::build_resource;
+    use crate::resource::shared::build_resource;
     use suil_base::core::PlainValue;
 
     #[test]

@@ -3,7 +3,7 @@
 use super::edit_attributes::{EditOptions, FileValidation, build_regex};
 use super::file_edit::{ContentRewrite, FileEdit, declare_edit_kind, edit_methods};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use regex::bytes::{Captures, Regex, RegexBuilder};
 use suil_base::core::shell;
 

@@ -1,9 +1,10 @@
 //! Takes back an edit that has left the data. Only the lines that the edit has changed return, so all other changes of the file stay.
 
 use super::file_edit::{ContentRewrite, FileEdit, find_edit, join_lines, split_lines, trim_line_end};
-use super::path::{self, PathState, PathType};
-use crate::resource::*;
-use crate::resource::{node_memory::NodeMemory, node_text::redact::HIDDEN};
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::node_text::redact::HIDDEN;
+use crate::resource::shared::path::{self, PathState, PathType};
+use crate::resource::shared::*;
 use similar::DiffTag;
 use std::ops::Range;
 use suil_base::core::differences::diff_items;

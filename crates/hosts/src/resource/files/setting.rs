@@ -6,7 +6,7 @@ use super::file_edit::{
 };
 use super::setting_separator::{AUTOMATIC, find_separator, is_read_by_shell};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::borrow::Cow;
 use suil_base::core::shell;
 
@@ -374,7 +374,7 @@ impl ContentRewrite for SettingResource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::files::path::{ContentDetail, request_path};
+    use crate::resource::shared::path::{ContentDetail, request_path};
 
     /// The content of a file after the setting is applied; `None` if nothing changes.
     fn edit(path: &str, yaml: &str, before: &str) -> Option<String> {

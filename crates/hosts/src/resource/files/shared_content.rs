@@ -3,9 +3,9 @@
 //!
 //! The node's list has an entry `content SHA256 PATH` for each content that suil alone gave the file.
 
-use super::path::{self, ContentDetail, PathDigest, PathState};
-use crate::resource::node_memory::{ManagedList, MemoryUpdate};
-use crate::resource::{FactRequest, Facts, PathClaim, Resource, ResourceId};
+use crate::resource::shared::node_memory::{ManagedList, MemoryUpdate};
+use crate::resource::shared::path::{self, ContentDetail, PathDigest, PathState};
+use crate::resource::shared::{FactRequest, Facts, PathClaim, Resource, ResourceId};
 use std::sync::Arc;
 use suil_base::core::CollectMap;
 

@@ -1,7 +1,7 @@
 //! Recognises the resources that a call of `tree` has declared.
 
 use super::{directory, file};
-use crate::resource::Resource;
+use crate::resource::shared::Resource;
 use std::collections::HashSet;
 use std::sync::Arc;
 use suil_base::core::Place;

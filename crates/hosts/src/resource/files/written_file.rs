@@ -1,7 +1,7 @@
 //! Files that a node writes together: an operation for each would cost it ten programs and a round trip.
 
-use super::path::{ContentDetail, PathState, parent_folder, request_path};
-use crate::resource::{ActionCode, Facts, FileContent, FileUpload, OperationAction, OperationVerb};
+use crate::resource::shared::path::{ContentDetail, PathState, parent_folder, request_path};
+use crate::resource::shared::{ActionCode, Facts, FileContent, FileUpload, OperationAction, OperationVerb};
 use suil_base::core::{digest, shell};
 
 /// Longer contents are sent as an upload.

@@ -1,7 +1,7 @@
 //! `hostname`: the current name in the kernel, and the name after the next boot.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "hostname",

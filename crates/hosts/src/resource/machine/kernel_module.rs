@@ -1,7 +1,7 @@
 //! `kernel_module`: loads a kernel module now, and at every boot through a file in /etc/modules-load.d.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "kernel_module",

@@ -1,7 +1,7 @@
 //! `locale`: the system's LANG. The locale is generated if the node's libc needs that.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "locale",

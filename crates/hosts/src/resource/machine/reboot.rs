@@ -1,7 +1,7 @@
 //! `reboot`: restarts the machine after a change, or if its system requires that, and goes on with the plan.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
 
@@ -47,15 +47,6 @@ impl RebootFact {
     pub fn request() -> FactRequest {
         FactRequest::typed::<RebootFact>("reboot_required", ["-"])
     }
-}
-
-/// The restart of a machine. The run does it in several steps, since the connection ends with the machine.
-#[derive(Clone, PartialEq, Eq, Debug)]
-pub struct MachineRestart {
-    /// The limit until the machine can be used again.
-    pub timeout: Duration,
-    /// A command that succeeds when the machine can be used.
-    pub test: Option<String>,
 }
 
 #[derive(Debug)]

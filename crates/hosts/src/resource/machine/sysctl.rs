@@ -5,8 +5,7 @@ use super::sysctl_value::{
     normalize_value, read_key, swap_separators,
 };
 use crate::impl_declared;
-use crate::resource::files::file_access;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -170,7 +169,7 @@ impl Resource for SysctlResource {
         let mut change = ResourceChange {
             title: format!("set {key} to {value}"),
             creates: saved.is_none(),
-            guards_access: file_access::is_access_sysctl(&key),
+            guards_access: access_paths::is_access_sysctl(&key),
             brings: vec![Effect::Path(self.attributes.file.clone())],
             undo: Undo::saves(sets_now.then(|| NodeState::Value("sysctl", self.proc_path()))),
             ..ResourceChange::default()

@@ -1,7 +1,7 @@
 //! `timezone`: the target of /etc/localtime, and the content of /etc/timezone if that exists.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "timezone",

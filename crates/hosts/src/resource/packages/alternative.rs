@@ -1,7 +1,7 @@
 //! `alternative`: the program that runs under a common name such as `editor`.
 
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "alternative",

@@ -1,6 +1,6 @@
 //! `debconf` of a package: the answers to the questions that its installation asks on Debian.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::digest;
 
 const TYPES: [&str; 5] = ["string", "password", "boolean", "select", "multiselect"];

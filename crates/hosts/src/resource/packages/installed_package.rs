@@ -1,7 +1,7 @@
 //! The state of a package on a node.
 
 use super::package::request_package;
-use crate::resource::{Choice, Facts, Fields, PackageTool};
+use crate::resource::shared::{Choice, Facts, Fields, PackageTool};
 
 #[derive(Default, Fields)]
 pub(super) struct PackageFact {

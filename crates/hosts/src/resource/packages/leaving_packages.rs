@@ -2,8 +2,8 @@
 
 use super::package_contents::{PackageContents, PackageProcess, PackageSetting};
 use super::package_graph::{PackageDependency, PackageGraph};
-use crate::resource::files::file_access;
-use crate::resource::is_access_unit;
+use crate::resource::services::service::is_access_unit;
+use crate::resource::shared::access_paths;
 use std::collections::{BTreeMap, BTreeSet};
 
 #[derive(Debug)]
@@ -103,7 +103,7 @@ impl LeavingPackages {
     pub fn keep_unknown(&mut self) {
         for name in self.list_companions() {
             let reason = match name.as_str() {
-                name if file_access::PACKAGES.contains(&name) => StayReason::Login,
+                name if access_paths::PACKAGES.contains(&name) => StayReason::Login,
                 name if self.graph.is_add_on(name, &self.dropped) => continue,
                 name if !self.graph.is_recorded(name) => StayReason::Unrecorded,
                 _ if self.graph.has_unknown_arrivals => StayReason::UnknownArrivals,

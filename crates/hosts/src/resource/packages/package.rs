@@ -4,11 +4,10 @@ use super::debconf_answers::DebconfAnswers;
 use super::installed_package::{InstalledPackage, PackageFact, PackageState};
 use super::package_attributes::{PackageAttributes, PackageEnsure};
 use super::package_source::PackageSource;
-use super::package_transaction::join_changes;
 use crate::impl_declared;
-use crate::resource::files::file_access;
-use crate::resource::node_memory::{NodeMemory, digest_declaration, name_subject};
-use crate::resource::*;
+use crate::resource::shared::changes::package_transaction::join_changes;
+use crate::resource::shared::node_memory::{NodeMemory, digest_declaration, name_subject};
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "package",
@@ -23,7 +22,7 @@ pub const KIND: ResourceKind = ResourceKind {
     undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule::by_ensure(
         RemovalTurn::Packages,
-        RemovalGuard::Login(|name, _| file_access::PACKAGES.contains(&name)),
+        RemovalGuard::Login(|name, _| access_paths::PACKAGES.contains(&name)),
     )),
     mount_order: MountOrder::Tool,
 };

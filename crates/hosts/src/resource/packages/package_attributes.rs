@@ -2,7 +2,8 @@
 
 use super::debconf_answers::DebconfAnswers;
 use super::package_source::PackageSource;
-use crate::resource::*;
+use crate::resource::shared::declarations::attributes;
+use crate::resource::shared::*;
 
 #[derive(Debug, Attributes, Wanted)]
 pub struct PackageAttributes {

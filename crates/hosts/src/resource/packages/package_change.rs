@@ -4,9 +4,10 @@ use super::installed_package::{InstalledPackage, PackageState, version_fits};
 use super::package::{PackageResource, adds_repository};
 use super::package_attributes::{PackageEnsure, SideEffect};
 use super::package_source::PackageFile;
-use super::package_transaction::{self, PackageAction, PackageStep, PackageTransaction, RETURNS_AS_NEW, STAYS};
-use crate::resource::files::{file_access, path};
-use crate::resource::*;
+use crate::resource::shared::changes::package_transaction::{
+    self, PackageAction, PackageStep, PackageTransaction, RETURNS_AS_NEW, STAYS,
+};
+use crate::resource::shared::*;
 
 struct VersionChoice {
     /// The version to install. `None`: any.
@@ -36,7 +37,7 @@ impl PackageResource {
         let tool = found.tool.rules();
         let star = version.as_deref().and_then(|version| version.split_once('*'));
         if !tool.has_inner_star && star.is_some_and(|(_, behind)| !behind.is_empty()) {
-            let problem = self.problem(&format!("{} allows `*` only at the end of `version`", tool.name));
+            let problem = self.problem(&format!("{} allows `*` only at the end of `version`", found.tool.name()));
             return Err(problem.help("write it like `1.26*`"));
         }
 
@@ -110,7 +111,7 @@ impl PackageResource {
     fn build_source_spec(&self, found: &InstalledPackage, file: Option<&PackageFile>) -> Result<String, Problem> {
         let Some(source) = &self.attributes.source else { return Ok(self.name().to_owned()) };
         if !found.tool.rules().takes_source {
-            let problem = self.problem(&format!("`source` is not supported with {}", found.tool.rules().name));
+            let problem = self.problem(&format!("`source` is not supported with {}", found.tool.name()));
             return Err(problem.expected("expected apt, dnf or zypper on the node"));
         }
         if file == Some(&PackageFile::Missing) {
@@ -202,7 +203,7 @@ impl PackageResource {
             undo: Undo { script: transaction.build_undo_script().or(undo.script), ..undo },
             diff: ResourceDiff::of(self.name(), found.describe().as_deref(), after),
             action: ActionCode::Packages(transaction).into(),
-            guards_access: file_access::PACKAGES.contains(&self.name()),
+            guards_access: access_paths::PACKAGES.contains(&self.name()),
             ..ResourceChange::default()
         }
     }

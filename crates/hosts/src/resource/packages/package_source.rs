@@ -1,6 +1,6 @@
 //! The source of a `package`: a suite, a repository, or a package file on the node.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum PackageSource {

@@ -4,9 +4,9 @@ use super::installed_package::InstalledPackage;
 use super::leaving_packages::LeavingPackages;
 use super::package::{KIND, request_package};
 use super::package_contents::PackageContents;
-use super::package_transaction::{PackageAction, PackageStep, PrunedState};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::changes::package_transaction::{PackageAction, PackageStep, PrunedState};
+use crate::resource::shared::*;
 
 #[derive(Debug)]
 struct PrunedPackage {

@@ -3,7 +3,7 @@
 use super::python_package::{InstalledVersions, PythonPackage, parse_installed};
 use crate::impl_declared;
 use crate::resource::files::{directory, other_writer};
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

@@ -1,6 +1,6 @@
 //! The packages of a `python_environment`: those that are wanted, and those that are installed.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 use indexmap::IndexMap;
 use pep440_rs::{Version, VersionSpecifiers};
 

@@ -4,9 +4,9 @@
 use super::repository_key::{RepositoryKey, build_downloaded_key, check_fingerprints};
 use super::repository_settings::{RepositoryLack, RepositorySettings};
 use crate::impl_declared;
-use crate::resource::files::path::{self, PathState};
 use crate::resource::services::unit::{build_root_file, stage_on_node};
-use crate::resource::*;
+use crate::resource::shared::path::{self, PathState};
+use crate::resource::shared::*;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -279,7 +279,7 @@ impl RepositoryResource {
         }
 
         if self.present && self.enabled {
-            let tool = of_tool.tool.rules().name;
+            let tool = of_tool.tool.name();
             script += &format!("repository_lists {tool} {} {}\n", shell::quote(&of_tool.source), self.name());
         }
         merged.action.code = ActionCode::Script(script + "repository_done\n");

@@ -2,11 +2,11 @@
 
 use super::openpgp_key::{self, PublicKeys};
 use crate::impl_declared;
-use crate::resource::fetch::web_source::{self, ControlDownload};
+use crate::resource::fetch::web_source;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::files::path::{self, ContentDetail, PathState};
-use crate::resource::*;
+use crate::resource::shared::path::{self, ContentDetail, PathState};
+use crate::resource::shared::*;
 
 const PGP_KEY: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
 const RSA_KEY: &str = "-----BEGIN PUBLIC KEY-----";

@@ -1,7 +1,7 @@
 //! The attributes of a `repository`.
 
 use super::repository_key::{RepositoryKey, read_fingerprints};
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Attributes)]
 pub struct RepositorySettings {

@@ -2,10 +2,11 @@
 
 use super::package_contents::PackagedOriginal;
 use crate::impl_declared;
-use crate::resource::files::path::{PathState, PathType};
 use crate::resource::files::{file, shared_content::request_digest};
-use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::*;
+use crate::resource::shared::changes::originals;
+use crate::resource::shared::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::shared::path::{PathState, PathType};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 #[derive(Debug)]

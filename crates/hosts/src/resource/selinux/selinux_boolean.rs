@@ -3,7 +3,7 @@
 use super::selinux_rule::{self, check_name, expect_from_package};
 use super::value_history::ValueHistory;
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_boolean",

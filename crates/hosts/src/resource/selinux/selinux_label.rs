@@ -3,8 +3,8 @@
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use super::value_history::ValueHistory;
 use crate::impl_declared;
-use crate::resource::files::path::is_below;
-use crate::resource::*;
+use crate::resource::shared::path::is_below;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_label",

@@ -2,7 +2,7 @@
 
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "selinux_port",

@@ -1,9 +1,9 @@
 //! The shared parts of the kinds for SELinux: their facts, and the rules that give a type to a port or a folder.
 
 use super::value_history::ValueHistory;
-use crate::resource::node_tools::ToolState;
-use crate::resource::packages::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
-use crate::resource::*;
+use crate::resource::shared::changes::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
+use crate::resource::shared::facts::node_tools::ToolState;
+use crate::resource::shared::*;
 
 /// The package with `semanage` on Debian, EL and openSUSE.
 const TOOLS_PACKAGE: &str = "policycoreutils-python-utils";

@@ -2,8 +2,8 @@
 //!
 //! It is an entry of the node's list, with the name `KIND NAME: BEFORE AFTER`.
 
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::{Facts, ResourceChange, ResourceId};
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::{Facts, ResourceChange, ResourceId};
 
 const ENTRY_KIND: &str = "selinux_change";
 
@@ -44,9 +44,9 @@ impl ValueHistory {
 
 #[cfg(test)]
 mod tests {
-    use crate::resource::node_memory::request_managed_list;
     use crate::resource::removal::build_removal;
-    use crate::resource::*;
+    use crate::resource::shared::node_memory::request_managed_list;
+    use crate::resource::shared::*;
 
     /// Returns the changes of a resource on a node with this saved value, whose list has this entry.
     fn compare(resource: &dyn Resource, saved: &str, entry: &str) -> Vec<ResourceChange> {

@@ -1,7 +1,7 @@
 //! The jobs that Ansible's `cron` has written, each after a line `#Ansible: NAME`. A job of suil never runs beside its twin.
 
 use super::cron_job::CronAttributes;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 const FACT: &str = "ansible_jobs";

@@ -10,8 +10,8 @@ use super::private_file::PrivateFile;
 use super::service::{ServiceStates, UnitState, add_missing};
 use super::unit::{self, build_unit};
 use crate::impl_declared;
-use crate::resource::files::path::{self, PathState};
-use crate::resource::*;
+use crate::resource::shared::path::{self, PathState};
+use crate::resource::shared::*;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {

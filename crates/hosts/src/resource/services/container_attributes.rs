@@ -1,7 +1,7 @@
 //! The attributes of a `container`. They refuse what the container's program would refuse.
 
 use super::unit_text::format_unit_value;
-use crate::resource::*;
+use crate::resource::shared::*;
 use lazy_regex::{Lazy, Regex, lazy_regex};
 use suil_base::core::shell;
 

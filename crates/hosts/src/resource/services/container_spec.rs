@@ -2,7 +2,7 @@
 
 use super::container_attributes::{ContainerEngine, ContainerOptions, NamedValues, PullPolicy};
 use super::unit_text::{escape_text, quote_path, quote_text};
-use crate::resource::{Choice, SecretParts, WantedValue};
+use crate::resource::shared::{Choice, SecretParts, WantedValue};
 use suil_base::core::digest;
 
 /// The form in which systemd starts a container.

@@ -2,7 +2,7 @@
 
 use super::container_attributes::ContainerEngine;
 use super::container_spec::{ContainerSpec, UnitForm};
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 /// The answer of a node.

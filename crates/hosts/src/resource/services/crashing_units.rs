@@ -2,7 +2,7 @@
 //! the health checks judge it.
 
 use super::service::{KIND, UnitState};
-use crate::resource::{FactRequest, Facts};
+use crate::resource::shared::{FactRequest, Facts};
 
 /// Copies the states of all units.
 pub fn keep_unit_states(planned: &Facts, facts: &mut Facts) {

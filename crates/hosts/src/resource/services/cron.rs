@@ -3,13 +3,13 @@
 use super::ansible_jobs::{AnsiblePlace, WantedJobs, request_ansible_jobs};
 use super::cron_job::{CronAttributes, CronJob, check_crontab, find_script_path};
 use super::crontab_job::{CrontabJob, compare_crontab_job, request_crontab_job, simulate_crontab_job};
-use super::job_user::{Presence, check_job_user, list_crontab_users, request_account};
 use super::private_file::PrivateFile;
 use crate::impl_declared;
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::files::path::{self, ContentDetail, PathState};
-use crate::resource::*;
+use crate::resource::shared::facts::job_user::{Presence, check_job_user, list_crontab_users, request_account};
+use crate::resource::shared::path::{self, ContentDetail, PathState};
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "cron",

@@ -1,7 +1,7 @@
 //! A cron job from its attributes, and its text for `/etc/cron.d`.
 
 use super::cron_schedule::check_schedule;
-use crate::resource::{Attributes, ContentSource, Ensure, GivenAttribute, ResourceAttributes};
+use crate::resource::shared::{Attributes, ContentSource, Ensure, GivenAttribute, ResourceAttributes};
 use suil_base::core::{Problem, shell};
 
 #[derive(Attributes)]

@@ -2,7 +2,7 @@
 //! its user.
 
 use super::cron_job::format_export;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 /// The line of a job and its user.

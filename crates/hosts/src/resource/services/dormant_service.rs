@@ -3,8 +3,8 @@
 
 use super::service::{self, ServiceStates, UnitState};
 use crate::impl_declared;
-use crate::resource::node_memory::ManagedList;
-use crate::resource::*;
+use crate::resource::shared::node_memory::ManagedList;
+use crate::resource::shared::*;
 
 const ENTRY_KIND: &str = "dormant";
 const WAS_ENABLED: &str = "enabled";

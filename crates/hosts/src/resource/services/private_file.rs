@@ -1,8 +1,7 @@
 //! The file in which a timer, a cron job or a container has its secrets.
 
 use super::unit::stage_on_node;
-use crate::resource::files::path;
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Clone, Debug)]
 pub(super) struct PrivateFile(Arc<dyn Resource>);

@@ -2,14 +2,15 @@
 //! reloaded if something that it depends on changes.
 
 use super::service_attributes::ServiceAttributes;
+use super::service_settings::ServiceSettings;
 use super::service_steps::ServiceSteps;
 use super::unit;
 use super::unit_state::read_mtime;
 use crate::impl_declared;
 use crate::resource::fetch::{archive, checkout};
-use crate::resource::files::{directory, file_access};
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::*;
+use crate::resource::files::directory;
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub use super::service_attributes::ServiceStates;
@@ -153,7 +154,7 @@ pub fn decides_mask(resource: &dyn Resource, unit: &str) -> bool {
 
 /// True for a unit that suil may need to log in.
 pub fn is_access_unit(unit: &str) -> bool {
-    file_access::UNITS.contains(&unit.rsplit_once('.').map_or(unit, |(name, _)| name))
+    access_paths::UNITS.contains(&unit.rsplit_once('.').map_or(unit, |(name, _)| name))
 }
 
 /// Adds `.service` to the name of a unit without a suffix.

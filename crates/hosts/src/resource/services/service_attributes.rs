@@ -1,8 +1,10 @@
 //! The attributes of a `service`.
 
 use super::service::KIND;
-use crate::resource::*;
+use super::service_settings::ServiceSettings;
+use crate::resource::shared::*;
 use std::time::Duration;
+use suil_base::core::Place;
 
 #[derive(Debug, Attributes)]
 pub struct ServiceAttributes {

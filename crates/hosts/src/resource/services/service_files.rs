@@ -1,7 +1,7 @@
 //! The files that belong to a service, according to its unit and to the package that has brought the unit.
 
-use crate::resource::files::path::{is_below, list_folders_above, parent_folder};
-use crate::resource::{TextDiff, TriggerAction};
+use crate::resource::shared::path::{is_below, list_folders_above, parent_folder};
+use crate::resource::shared::{TextDiff, TriggerAction};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::shell;
 

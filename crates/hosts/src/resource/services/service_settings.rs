@@ -1,6 +1,6 @@
 //! The way in which the program of a service prints its settings, for the plan of a takeover.
 
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Clone, Debug, Default)]
 pub struct ServiceSettings {

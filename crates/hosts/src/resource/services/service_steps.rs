@@ -1,7 +1,7 @@
 //! The steps that give a unit the states which the data wants.
 
 use super::service::{ServiceStates, UnitState};
-use crate::resource::{ResourceDiff, ServiceStep, format_flag};
+use crate::resource::shared::{ResourceDiff, ServiceStep, format_flag};
 
 /// The steps as verbs of `service_change`, as words of a title, and as a diff.
 #[derive(Default)]

@@ -1,13 +1,13 @@
 //! `timer`: a command that systemd runs at given times. It consists of a timer unit and the service that the timer
 //! starts.
 
-use super::job_user::{check_job_user, request_account};
 use super::private_file::PrivateFile;
 use super::service::{self, ServiceStates, UnitState};
 use super::timer_attributes::{TimerAttributes, find_command_path};
 use super::unit::{self, build_unit};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::facts::job_user::{check_job_user, request_account};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

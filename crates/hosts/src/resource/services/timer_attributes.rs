@@ -2,7 +2,7 @@
 
 use super::unit;
 use super::unit_text::{format_unit_value, quote_text};
-use crate::resource::*;
+use crate::resource::shared::*;
 
 #[derive(Attributes)]
 pub struct TimerAttributes {

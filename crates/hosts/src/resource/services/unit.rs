@@ -2,8 +2,9 @@
 //! generates a unit. systemd reloads its units after a change.
 
 use super::service::{self, UnitState};
-use crate::resource::files::path;
-use crate::resource::*;
+use crate::resource::files::file;
+use crate::resource::shared::declarations::build_resource;
+use crate::resource::shared::*;
 use crate::{file_content_methods, impl_declared};
 use suil_base::core::shell;
 
@@ -330,4 +331,12 @@ impl UnitResource {
         change.action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
         change.undo.states.push(NodeState::Unit(self.unit.clone()));
     }
+}
+
+/// The resources that could write the file of `unit`, or the template of an instance.
+pub fn list_unit_files(unit: &str) -> Vec<ResourceId> {
+    let template = unit.split_once('@').map(|(name, _)| format!("{name}@.service"));
+    let list_ids =
+        |name: String| [ResourceId::new(file::KIND.name, &find_unit_path(&name)), ResourceId::new(KIND.name, &name)];
+    template.into_iter().chain([unit.to_owned()]).flat_map(list_ids).collect()
 }

@@ -2,7 +2,7 @@
 
 use super::service::{UnitState, find_template, is_template, to_service_id};
 use super::unit::{self, find_unit_of_path};
-use crate::resource::{Facts, NodeState, OperationVerb, ResourceChange, ResourceId, TextDiff};
+use crate::resource::shared::{Facts, NodeState, OperationVerb, ResourceChange, ResourceId, TextDiff};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
@@ -158,7 +158,7 @@ fn move_boot_links(change: &mut ResourceChange, unit: &str, text: &TextDiff, fac
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::ResourceDiff;
+    use crate::resource::shared::ResourceDiff;
 
     #[test]
     fn only_a_setting_of_the_process_needs_a_restart() {

@@ -2,7 +2,7 @@
 
 use super::service_attributes::ServiceStates;
 use super::timestamp::FactTimestamp;
-use crate::resource::{FactRequest, Facts, Fields, TriggerAction};
+use crate::resource::shared::{FactRequest, Facts, Fields, TriggerAction};
 
 /// The current state of a unit.
 #[derive(Clone, Debug, Default, Fields)]

@@ -1,6 +1,6 @@
 //! Values in unit files of systemd. A value never ends its line, and systemd replaces nothing in it.
 
-use crate::resource::ResourceAttributes;
+use crate::resource::shared::ResourceAttributes;
 use suil_base::core::Problem;
 
 /// Returns a text of the attribute `key` as the value of a setting that takes no quotes.

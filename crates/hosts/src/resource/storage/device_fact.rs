@@ -1,7 +1,7 @@
 //! What a node says about a block device or a file that may hold a filesystem.
 
-use crate::resource::node_tools::ToolState;
-use crate::resource::{FactRequest, Fields, non_empty};
+use crate::resource::shared::facts::node_tools::ToolState;
+use crate::resource::shared::{FactRequest, Fields, non_empty};
 
 #[derive(Fields)]
 pub struct DeviceFact {

@@ -3,8 +3,8 @@
 use super::device_fact::{DeviceFact, request_device};
 use super::mount_source::USE_STABLE_NAME;
 use crate::impl_declared;
-use crate::resource::node_tools::ToolState;
-use crate::resource::*;
+use crate::resource::shared::facts::node_tools::ToolState;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "filesystem",

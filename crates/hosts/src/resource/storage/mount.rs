@@ -7,8 +7,7 @@ use super::mount_attributes::{MountAttributes, MountEnsure};
 use super::mount_source::{MountFact, MountWords, escape_fstab, unescape_fstab};
 use super::{mount_source, swap};
 use crate::impl_declared;
-use crate::resource::files::path;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

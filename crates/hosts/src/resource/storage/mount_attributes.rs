@@ -1,7 +1,7 @@
 //! The attributes of a `mount`, and its line of /etc/fstab.
 
 use super::mount_source::escape_fstab;
-use crate::resource::{Attributes, Choice, GivenAttribute, ResourceAttributes};
+use crate::resource::shared::{Attributes, Choice, GivenAttribute, ResourceAttributes};
 use suil_base::core::Problem;
 
 #[derive(Attributes)]

@@ -1,6 +1,6 @@
 //! Compares the source in a line of /etc/fstab with the current mount.
 
-use crate::resource::{Fields, non_empty};
+use crate::resource::shared::{Fields, non_empty};
 
 /// What a node says about a mount point.
 #[derive(Clone, Default, Fields)]
@@ -175,7 +175,7 @@ pub fn escape_fstab(word: &str) -> String {
 
 /// True if a line of /etc/fstab names `folder`, or a path in it.
 pub fn names_path(line: &str, folder: &str) -> bool {
-    line.split([' ', ',', '=']).any(|word| crate::resource::files::path::is_below(&unescape_fstab(word), folder))
+    line.split([' ', ',', '=']).any(|word| crate::resource::shared::path::is_below(&unescape_fstab(word), folder))
 }
 
 /// Reverses [`escape_fstab`].
@@ -213,7 +213,7 @@ mod tests {
     use super::*;
 
     fn read<const N: usize>(fields: [(&str, &str); N]) -> MountFact {
-        MountFact::from_fields(&crate::resource::FactFields::from_pairs(fields))
+        MountFact::from_fields(&crate::resource::shared::FactFields::from_pairs(fields))
     }
 
     #[test]

@@ -2,8 +2,8 @@
 
 use super::mount::MountResource;
 use super::mount_attributes::MountEnsure;
-use crate::resource::files::path::is_below;
-use crate::resource::{Declared, FactRequest, Facts, Fields, PlannedEffects, Resource};
+use crate::resource::shared::path::is_below;
+use crate::resource::shared::{Declared, FactRequest, Facts, Fields, PlannedEffects, Resource};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
 

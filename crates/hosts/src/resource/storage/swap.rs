@@ -4,7 +4,7 @@ use super::mount_attributes::{MountAttributes, MountEnsure};
 use super::mount_source;
 use super::mount_source::{MountWords, escape_fstab, unescape_fstab};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 #[derive(Debug)]

@@ -6,7 +6,8 @@ use super::mount_source::{USE_STABLE_NAME, is_unstable_name};
 use super::swap::SwapFact;
 use super::volume::{format_size, parse_size};
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::declarations::build_resource;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {

@@ -5,7 +5,7 @@ mod volume_group;
 
 use super::device_fact::request_device;
 use crate::impl_declared;
-use crate::resource::*;
+use crate::resource::shared::*;
 use volume_fact::{GroupSpace, VOLUME_FACT, VolumeFact, VolumeState};
 
 pub const KIND: ResourceKind = ResourceKind {

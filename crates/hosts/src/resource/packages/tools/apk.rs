@@ -1,11 +1,10 @@
 //! apk of Alpine.
 
 use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
-use crate::resource::packages::package_tool::ToolRules;
 use crate::resource::packages::repository_settings::{RepositoryLack, RepositorySettings};
+use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
-    name: "apk",
     family: "alpine",
     database: "apk",
     parse: parse_apk,

@@ -1,11 +1,10 @@
 //! dnf, with the database of rpm.
 
 use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
-use crate::resource::packages::package_tool::ToolRules;
 use crate::resource::packages::repository_settings::RepositorySettings;
+use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
-    name: "dnf",
     family: "redhat",
     database: "rpm",
     parse: parse_rpm,

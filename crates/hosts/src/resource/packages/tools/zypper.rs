@@ -1,10 +1,9 @@
 //! zypper. It has the database and the keys of dnf, and nearly its format for repositories.
 
 use super::dnf;
-use crate::resource::packages::package_tool::ToolRules;
+use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
-    name: "zypper",
     family: "suse",
     release_hold: "`zypper removelock`",
     settings: &["/etc/zypp/"],

@@ -1,11 +1,11 @@
 //! The harm that a mount can do: take the place of another disk, hide files, cut the login, stop the next boot.
 
 use super::{DeviceFact, MountEnsure, MountResource};
-use crate::resource::files::file_access;
+use crate::resource::shared::access_paths;
+use crate::resource::shared::{Declared, Facts, non_empty};
 use crate::resource::storage::mount_source::{
     MountFact, MountWords, USE_STABLE_NAME, is_unstable_name, unescape_fstab,
 };
-use crate::resource::{Declared, Facts, non_empty};
 use suil_base::core::Problem;
 
 /// Folders with programs and files that each login needs.
@@ -106,7 +106,7 @@ impl MountResource {
     }
 
     pub(super) fn affects_login(&self, fact: &MountFact) -> bool {
-        fact.login || SYSTEM_FOLDERS.contains(&self.name()) || file_access::is_access_path(self.name())
+        fact.login || SYSTEM_FOLDERS.contains(&self.name()) || access_paths::is_access_path(self.name())
     }
 
     /// The note of the plan for a line that works now, but may not work at a later boot.

@@ -1,6 +1,6 @@
 //! What a node says about a volume and its group.
 
-use crate::resource::Fields;
+use crate::resource::shared::Fields;
 
 pub const VOLUME_FACT: &str = "volume";
 

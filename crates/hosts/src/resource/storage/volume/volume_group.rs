@@ -2,10 +2,10 @@
 
 use super::volume_fact::{GroupSpace, VOLUME_FACT, VolumeFact, VolumeState};
 use super::{VolumeAttributes, VolumeResource, VolumeSize};
+use crate::resource::shared::*;
 use crate::resource::storage::device_fact::{DeviceFact, request_device};
 use crate::resource::storage::filesystem::full_device_problem;
 use crate::resource::storage::mount_source::is_unstable_name;
-use crate::resource::*;
 
 /// The start of each device, where LVM keeps its own data.
 const METADATA_SIZE: u64 = 1 << 20;

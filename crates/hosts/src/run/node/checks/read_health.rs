@@ -8,7 +8,9 @@ use crate::plan::health::{
 };
 use crate::plan::node_memory::request_unproven_runs;
 use crate::plan::undo::JournalListing;
-use crate::plan::{DesiredState, ModuleFilter, ResourceId, ServiceGuard, Takeover, find_health_settings};
+use crate::plan::{
+    DesiredState, ModuleFilter, ResourceId, ServiceGuard, Takeover, find_health_settings, list_unit_files,
+};
 use crate::rules::ConsentFlag;
 use crate::run::node::{NodeRun, report};
 use crate::run::read::read_takeovers::read_settings;
@@ -138,8 +140,9 @@ impl NodeRun<'_> {
 
         let declared: BTreeSet<ResourceId> =
             self.planned_node.desired.resources().map(|resource| resource.id()).collect();
-        let own =
-            services.into_iter().filter(|service| service.list_unit_files().iter().any(|id| declared.contains(id)));
+        let own = services
+            .into_iter()
+            .filter(|service| list_unit_files(&service.unit).iter().any(|id| declared.contains(id)));
         own.map(|service| service.unit.clone()).collect()
     }
 

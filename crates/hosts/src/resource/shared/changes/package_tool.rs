@@ -1,0 +1,30 @@
+//! The package tools of nodes. `packages/tool_rules.rs` has the rules in which they differ.
+
+/// A package tool. Each has a file in `packages/tools/`, and one in `collector/packages/` for each of reading and changing.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
+pub enum PackageTool {
+    #[default]
+    Apt,
+    Dnf,
+    Zypper,
+    Apk,
+    Pacman,
+}
+
+impl PackageTool {
+    /// Its name, as the shell code has it.
+    pub fn name(self) -> &'static str {
+        match self {
+            PackageTool::Apt => "apt",
+            PackageTool::Dnf => "dnf",
+            PackageTool::Zypper => "zypper",
+            PackageTool::Apk => "apk",
+            PackageTool::Pacman => "pacman",
+        }
+    }
+
+    /// True if the node records what each installation adds. `collector/packages/installations.sh` has the same tools.
+    pub fn records_installations(self) -> bool {
+        matches!(self, PackageTool::Apt | PackageTool::Dnf)
+    }
+}

@@ -1,0 +1,30 @@
+//! The scripts that put an upload in the place of a file.
+
+use suil_base::core::shell;
+
+/// The script that replaces `target` with the staged upload `$1`. `before` runs right before that.
+pub fn build_put_script(target: &str, access: &str, validate: Option<&str>, before: Option<&str>) -> String {
+    let mut script = build_staging_script();
+    if let Some(command) = validate {
+        script.push_str(&build_validation_script(target, command));
+    }
+    script.push_str(before.unwrap_or_default());
+    script.push_str(&format!("put_file \"$1\" {} {access}\n", shell::quote(target)));
+    script
+}
+
+/// The first lines of a script with a staged upload. They make sure that the upload is removed, however the script
+/// ends.
+pub fn build_staging_script() -> String {
+    // In bash, a trap that runs within a function sees the arguments of that function, so the path is stored first.
+    "staged=$1\ntrap 'rm -f -- \"$staged\"' EXIT\ntrap 'exit 1' HUP INT TERM\n".to_owned()
+}
+
+/// Runs `command` on the staged upload, and ends the script if the command fails.
+pub fn build_validation_script(target: &str, command: &str) -> String {
+    let staged = command.replace("'%s'", "%s").replace("\"%s\"", "%s").replace("%s", "\"$1\"");
+    let message = format!("{target} is left as it was: `{command}` refused the new content");
+    // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
+    // processes.
+    format!("(\nset +eu\n{staged}\n) >&2 || fail {}\n", shell::quote(&message))
+}

@@ -1,0 +1,19 @@
+//! A content that the control machine downloads for a node.
+
+/// A download by the control machine, for nodes that cannot reach the server. suil uploads the file.
+#[derive(Clone, PartialEq, Eq)]
+pub struct ControlDownload {
+    pub url: String,
+    /// `Name: value`; secret.
+    pub headers: Vec<String>,
+    pub sha256: Option<String>,
+    /// Those of the OpenPGP keys that the file must contain, and no others. Empty: it can be anything.
+    pub fingerprints: Vec<String>,
+}
+
+impl std::fmt::Debug for ControlDownload {
+    /// Never prints the headers.
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        write!(f, "ControlDownload({}, {} headers)", self.url, self.headers.len())
+    }
+}

@@ -1,0 +1,209 @@
+//! The memory of a node as one value, with a field for each kind of entry.
+
+use super::memory_entry::EntryLines;
+use super::{
+    AppliedNote, AppliedRun, ApplyResult, ManagedList, ManagedOrigin, NodeEnvironment, NodeMakeup, PendingCause,
+    PublicLines, RememberedEdit, RememberedTrigger, SetupCommand, StoredEntry, TriggersByModule, UndoAuthor, UndoMark,
+    UndoneValues, UnfinishedUndo, WorkspaceIdentity, build_node_key, name_path_subject, name_secret_edit_subject,
+};
+use crate::resource::shared::ResourceId;
+use std::collections::BTreeMap;
+use suil_base::core::OrderBy;
+
+#[derive(Debug)]
+pub struct NodeMemory {
+    /// Unless the list is readable, `managed` and all entries are empty.
+    pub list_state: ListState,
+    pub managed: ManagedList,
+    /// The invalid lines of the list. Their resources count as found.
+    pub broken_lines: Vec<String>,
+    pub other_names: OtherNames,
+
+    /// One, unless the node has had another name.
+    pub workspaces: Vec<StoredEntry<WorkspaceIdentity>>,
+    /// The oldest first.
+    pub runs: Vec<StoredEntry<AppliedRun>>,
+    pub undone_runs: Vec<StoredEntry<UndoMark>>,
+    pub undone_values: Vec<StoredEntry<UndoneValues>>,
+    pub undo_authors: Vec<StoredEntry<UndoAuthor>>,
+    pub unfinished_undos: Vec<StoredEntry<UnfinishedUndo>>,
+    /// By subject, the oldest first. An undo or a new name of the node may leave several.
+    pub notes: BTreeMap<String, Vec<StoredEntry<AppliedNote>>>,
+    /// By cause.
+    pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
+    pub pending_causes: Vec<StoredEntry<PendingCause>>,
+    pub edits: Vec<StoredEntry<RememberedEdit>>,
+    pub public_lines: Vec<StoredEntry<PublicLines>>,
+    pub setup_commands: Vec<StoredEntry<SetupCommand>>,
+    /// An undo or a new name of the node may leave several.
+    pub makeups: Vec<StoredEntry<NodeMakeup>>,
+    /// An undo may leave several.
+    pub environments: Vec<StoredEntry<NodeEnvironment>>,
+
+    /// `None` if the node cannot store them. Then, and after an error, a run uses their copy in `facts/`.
+    pub pending_triggers: Result<Option<TriggersByModule>, String>,
+    /// The JSON of the unproven runs, by the key of each name that has any.
+    pub(super) unproven_runs: BTreeMap<String, Result<String, String>>,
+    entry_lines: EntryLines,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum ListState {
+    /// A node that has no list yet counts as having an empty one.
+    Readable,
+    /// The user has no folder for it.
+    Unstorable,
+    /// With the node's message.
+    Unreadable(String),
+}
+
+/// The other names in the machine's list, each with its workspace. Older versions of suil do not record that.
+pub type OtherNames = BTreeMap<String, Option<WorkspaceIdentity>>;
+
+impl NodeMemory {
+    /// Sorts the lines of the list into their fields. The lines that no field takes are `managed`.
+    pub(super) fn from_lines(mut list: ManagedList) -> NodeMemory {
+        let mut lines = EntryLines::default();
+
+        let mut memory = NodeMemory {
+            workspaces: lines.take(&mut list),
+            runs: lines.take(&mut list),
+            undone_runs: lines.take(&mut list),
+            undone_values: lines.take(&mut list),
+            undo_authors: lines.take(&mut list),
+            unfinished_undos: lines.take(&mut list),
+            notes: group_entries(lines.take(&mut list), |note: &AppliedNote| note.subject.clone()),
+            triggers: group_entries(lines.take(&mut list), |trigger: &RememberedTrigger| trigger.cause.clone()),
+            pending_causes: lines.take(&mut list),
+            edits: lines.take(&mut list),
+            public_lines: lines.take(&mut list),
+            setup_commands: lines.take(&mut list),
+            makeups: lines.take(&mut list),
+            environments: lines.take(&mut list),
+
+            managed: list,
+            entry_lines: lines,
+            list_state: ListState::Readable,
+            broken_lines: Vec::new(),
+            other_names: OtherNames::new(),
+            pending_triggers: Ok(None),
+            unproven_runs: BTreeMap::new(),
+        };
+
+        memory.runs.order_by_key(|run| (run.number, run.started));
+        for notes in memory.notes.values_mut() {
+            notes.order_by_key(|note| memory.runs.iter().position(|run| run.key == note.run));
+        }
+        memory
+    }
+
+    pub fn has_readable_list(&self) -> bool {
+        self.list_state == ListState::Readable
+    }
+
+    /// True if the list has neither resources nor entries.
+    pub fn has_empty_list(&self) -> bool {
+        self.managed.iter().next().is_none() && !self.has_entries()
+    }
+
+    /// True if only releases before 0.3.0 have applied the node.
+    pub fn is_of_older_release(&self) -> bool {
+        !self.has_empty_list() && self.list_runs().all(|run| run.old_rights.is_none())
+    }
+
+    pub fn has_entries(&self) -> bool {
+        !self.entry_lines.is_empty()
+    }
+
+    /// The origin of any line of the list, whether it is a resource or an entry.
+    pub fn find_origin(&self, line: &ResourceId) -> Option<ManagedOrigin> {
+        self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
+    }
+
+    /// True if the node has runs whose checks have not passed.
+    pub fn has_unproven_runs(&self) -> bool {
+        self.unproven_runs.values().any(Result::is_ok)
+    }
+
+    /// The runs that were not undone, the newest first.
+    pub fn list_lasting_runs(&self) -> impl Iterator<Item = &AppliedRun> {
+        self.list_runs().filter(|run| !self.is_undone(run))
+    }
+
+    /// The newest first.
+    pub fn list_runs(&self) -> impl Iterator<Item = &AppliedRun> {
+        self.runs.iter().rev().map(|run| &**run)
+    }
+
+    pub fn find_run(&self, key: &str) -> Option<&AppliedRun> {
+        self.list_runs().find(|run| run.key == key)
+    }
+
+    pub fn is_undone(&self, run: &AppliedRun) -> bool {
+        self.undone_runs.iter().any(|undone| undone.key == run.key)
+    }
+
+    /// `None` if only older versions of suil have applied all of the node's data.
+    pub fn find_makeup(&self) -> Option<NodeMakeup> {
+        self.makeups.iter().map(|stored| NodeMakeup::clone(stored)).reduce(|all, other| all.join(&other))
+    }
+
+    /// True if one of the `wanted` roles is new on the node.
+    pub fn lacks_role(&self, wanted: &NodeMakeup) -> bool {
+        self.has_readable_list() && self.has_empty_list()
+            || self.find_makeup().is_some_and(|known| !wanted.roles.is_subset(&known.roles))
+    }
+
+    /// True if the first installation of a role has failed, or was undone.
+    pub fn has_unfinished_installation(&self) -> bool {
+        self.list_runs()
+            .next()
+            .is_some_and(|run| run.installs_role && (run.result != ApplyResult::Done || self.is_undone(run)))
+    }
+
+    pub fn list_notes(&self) -> impl Iterator<Item = &AppliedNote> {
+        self.notes.values().flatten().map(|note| &**note)
+    }
+
+    pub fn find_note(&self, subject: &str) -> Option<&AppliedNote> {
+        self.notes.get(subject)?.last().map(|note| &**note)
+    }
+
+    /// True if the file may still have a secret that suil has put there.
+    pub fn has_secret_in(&self, path: &str) -> bool {
+        self.find_note(&name_path_subject(path)).is_some_and(AppliedNote::has_secret)
+            || self.find_note(&name_secret_edit_subject(path)).is_some()
+    }
+
+    pub fn has_secret_edits(&self) -> bool {
+        let start = name_secret_edit_subject("");
+        self.notes.range(start.clone()..).next().is_some_and(|(subject, _)| subject.starts_with(&start))
+    }
+
+    pub fn find_public_lines(&self, path: &str) -> Option<&PublicLines> {
+        self.public_lines.iter().map(|stored| &**stored).find(|lines| lines.path == path)
+    }
+
+    pub fn list_triggers_of(&self, cause: &ResourceId) -> impl Iterator<Item = &RememberedTrigger> + use<'_> {
+        self.triggers.get(cause).into_iter().flatten().map(|trigger| &**trigger)
+    }
+
+    /// Returns `None` for a proven node. The caller names the type, because it belongs to the health checks of `plan`.
+    pub fn find_unproven_runs<T: serde::de::DeserializeOwned>(&self, node: &str) -> Option<Result<T, String>> {
+        match self.unproven_runs.get(&build_node_key(node))? {
+            Ok(json) => Some(serde_json::from_str(json).map_err(|error| error.to_string())),
+            Err(reason) => Some(Err(reason.clone())),
+        }
+    }
+}
+
+fn group_entries<Key: Ord, Entry>(
+    entries: Vec<StoredEntry<Entry>>,
+    find_key: impl Fn(&Entry) -> Key,
+) -> BTreeMap<Key, Vec<StoredEntry<Entry>>> {
+    let mut groups: BTreeMap<Key, Vec<StoredEntry<Entry>>> = BTreeMap::new();
+    for entry in entries {
+        groups.entry(find_key(&entry)).or_default().push(entry);
+    }
+    groups
+}

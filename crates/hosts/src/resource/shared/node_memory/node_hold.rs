@@ -1,0 +1,59 @@
+//! `suil hold`: a note on the machine that keeps applies and updates away. It has a file of its own, so no undo takes it back.
+
+use crate::resource::shared::{FactRequest, Facts, Fields};
+use chrono::DateTime;
+use serde::{Deserialize, Serialize};
+use suil_base::core::{clock, shell};
+
+/// Nodes store this as JSON, and the results of commands have the same keys.
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct NodeHold {
+    /// `anna@desk`
+    pub by: String,
+    pub reason: String,
+    pub since: String,
+    pub until: Option<String>,
+}
+
+#[derive(Fields)]
+struct HoldFact {
+    /// JSON; empty without a hold.
+    hold: String,
+}
+
+impl NodeHold {
+    pub const LIFT_SCRIPT: &str = "hold_store ''\n";
+
+    /// All names of a machine share its hold.
+    pub fn request() -> FactRequest {
+        FactRequest::typed::<HoldFact>("hold", ["-"])
+    }
+
+    /// Returns `None` if the node has no hold, or if that has ended. A hold that cannot be read still holds.
+    pub fn read(facts: &Facts) -> Option<NodeHold> {
+        let request = NodeHold::request();
+        facts.get(&request)?;
+        let parsed = match facts.read(&request) {
+            Ok(HoldFact { hold }) if hold.is_empty() => return None,
+            Ok(HoldFact { hold }) => serde_json::from_str(&hold).map_err(|_| "its record is damaged".to_owned()),
+            Err(reason) => Err(reason),
+        };
+
+        let hold = parsed.unwrap_or_else(|reason| NodeHold { by: "someone".to_owned(), reason, ..NodeHold::default() });
+        let end = hold.until.as_deref().and_then(|until| DateTime::parse_from_rfc3339(until).ok());
+        end.is_none_or(|end| end > clock::now()).then_some(hold)
+    }
+
+    pub fn to_script(&self) -> String {
+        // Only a map whose keys are not texts can fail.
+        format!("hold_store {}\n", shell::quote(&serde_json::to_string(self).unwrap_or_default()))
+    }
+
+    /// `by anna@desk since 2027-01-04T03:10:00Z: blocking /admin`
+    pub fn describe(&self) -> String {
+        let since = if self.since.is_empty() { String::new() } else { format!(" since {}", self.since) };
+        let until = self.until.as_ref().map(|until| format!(", until {until}")).unwrap_or_default();
+        format!("by {}{since}{until}: {}", self.by, self.reason)
+    }
+}

@@ -1,0 +1,86 @@
+//! An edit of a file that the data has declared.
+
+use super::{JsonEntry, build_node_key};
+use crate::resource::shared::{BuiltResource, FactRequest, Fields, FileContent, Resource, ResourceId, build_resource};
+use serde::{Deserialize, Serialize};
+use suil_base::core::{PlainValue, Problem};
+
+/// It is needed to take the edit back when it has left the data. An edit with a secret is not remembered.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct RememberedEdit {
+    pub id: ResourceId,
+    path: String,
+    /// The attributes of its last declaration, as JSON.
+    attributes: String,
+    content: Option<String>,
+    /// True if the node has a copy of the file from before the edit. Otherwise suil has not changed the file.
+    pub has_copy: bool,
+}
+
+impl JsonEntry for RememberedEdit {
+    const JSON_KIND: &str = "edit";
+}
+
+impl RememberedEdit {
+    pub fn new(edit: &dyn Resource, has_copy: bool) -> RememberedEdit {
+        let declaration = edit.declaration();
+        let content = match &declaration.content {
+            Some(FileContent::Bytes(bytes)) => Some(String::from_utf8_lossy(bytes).into_owned()),
+            _ => None,
+        };
+
+        let (path, attributes) = (declaration.name.clone(), declaration.attributes.to_json_line());
+        RememberedEdit { id: edit.id(), path, attributes, content, has_copy }
+    }
+
+    pub fn to_resource(&self) -> BuiltResource {
+        let attributes = PlainValue::from_json(&self.attributes).map_err(|error| Problem::new(error.to_string()))?;
+        let content = self.content.as_ref().map(|text| FileContent::Bytes(text.as_bytes().into()));
+        build_resource(self.id.kind(), &self.path, &attributes, content, None)
+    }
+
+    /// True if `new` is a later version of this edit that would not find its result: a `line` without `match` that begins with the
+    /// same word, or a `replace` with another text.
+    pub fn is_replaced_by(&self, new: &dyn Resource) -> bool {
+        let new_id = new.id();
+        if new_id.kind() != self.id.kind() || new_id.find_edited_file() != self.id.find_edited_file() {
+            return false;
+        }
+        let Ok(old) = self.to_resource() else { return false };
+
+        let read = |edit: &dyn Resource, key: &str| Some(edit.declaration().attributes.get(key)?.as_str()?.to_owned());
+        let find_first_word = |edit: &dyn Resource| {
+            let line = read(edit, "line").filter(|_| read(edit, "match").is_none())?;
+            line.split([' ', '\t', '=']).find(|word| !word.is_empty()).map(str::to_owned)
+        };
+        let find_text = |edit: &dyn Resource| read(edit, "text").or_else(|| read(edit, "with"));
+
+        match new_id == self.id {
+            true => find_text(&*old) != find_text(new),
+            false => old.is_wanted() && find_first_word(&*old).is_some_and(|word| find_first_word(new) == Some(word)),
+        }
+    }
+
+    /// The arguments of `keep_before_edit`: the name of the copy, and the file.
+    pub(super) fn name_copy(&self) -> [String; 2] {
+        [build_node_key(self.id.as_str()), self.path.clone()]
+    }
+
+    pub fn request_copy(&self) -> FactRequest {
+        let [name, _] = self.name_copy();
+        FactRequest::typed::<FileBeforeEdit>("before_edit", [name.as_str()])
+    }
+}
+
+/// The copy that a node has kept.
+#[derive(PartialEq, Eq, Fields)]
+pub enum FileBeforeEdit {
+    /// The copy is lost.
+    #[field(state = "missing")]
+    Missing,
+    /// The edit has created the file.
+    #[field(state = "created")]
+    Created,
+    #[field(state = "present")]
+    Present { content: Vec<u8> },
+}

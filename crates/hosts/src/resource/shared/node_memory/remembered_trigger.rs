@@ -1,0 +1,20 @@
+//! A trigger that the data has declared.
+
+use super::JsonEntry;
+use crate::resource::shared::{ResourceId, TriggerAction};
+use serde::{Deserialize, Serialize};
+
+/// It is needed when `cause` has left the data.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct RememberedTrigger {
+    pub cause: ResourceId,
+    pub action: TriggerAction,
+    pub target: ResourceId,
+    /// The `final` of the cause, or of a resource that it needs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub final_reason: Option<String>,
+}
+
+impl JsonEntry for RememberedTrigger {
+    const JSON_KIND: &str = "trigger";
+}

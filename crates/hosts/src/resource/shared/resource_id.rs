@@ -1,0 +1,83 @@
+//! The id of a resource.
+
+use super::find_kind;
+use super::kind::{Footprint, RemovalTurn, ResourceKind};
+
+/// Identifies a resource on a node, in triggers, plans and messages. Its text is `kind name`.
+#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, serde::Serialize, serde::Deserialize)]
+pub struct ResourceId(String);
+
+impl ResourceId {
+    pub fn new(kind: &str, name: &str) -> ResourceId {
+        ResourceId([kind, " ", name].concat())
+    }
+
+    pub fn as_str(&self) -> &str {
+        &self.0
+    }
+
+    pub fn kind(&self) -> &str {
+        self.0.split_once(' ').map_or(&self.0, |(kind, _)| kind)
+    }
+
+    pub fn name(&self) -> &str {
+        self.0.split_once(' ').map_or("", |(_, name)| name)
+    }
+
+    /// The rules of its kind. `None` for the steps of `deploy()` and of `suil run`.
+    pub fn rules(&self) -> Option<&'static ResourceKind> {
+        find_kind(self.kind())
+    }
+
+    pub fn has_removal_turn(&self, turn: RemovalTurn) -> bool {
+        self.rules().and_then(|kind| kind.removal).is_some_and(|rule| rule.turn == turn)
+    }
+
+    /// The file of which the resource is a part, such as a line.
+    pub fn find_edited_file(&self) -> Option<&str> {
+        let (path, _) = self.name().split_once(": ")?;
+        (self.footprint().paths == [path]).then_some(path)
+    }
+
+    /// True for a command, a repair, or a step of `deploy()`.
+    pub fn is_program(&self) -> bool {
+        self.rules().is_none() || self.footprint().reach == super::Reach::Program
+    }
+
+    /// The parts of a node that the resource touches. A step without a kind may change anything.
+    pub fn footprint(&self) -> Footprint {
+        self.rules().map_or(Footprint::NODE, |kind| (kind.footprint)(self.name()))
+    }
+}
+
+impl From<&str> for ResourceId {
+    /// Reads the text of an id.
+    fn from(text: &str) -> ResourceId {
+        ResourceId(text.to_owned())
+    }
+}
+
+impl std::fmt::Display for ResourceId {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.write_str(&self.0)
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn each_file_of_a_resource_is_found_by_its_id() {
+        let paths = |id: &str| ResourceId::from(id).footprint().paths.join(" ");
+        assert_eq!(paths("line /etc/fstab: /data"), "/etc/fstab");
+        assert_eq!(paths("file /srv/a: b"), "/srv/a: b");
+        assert_eq!(paths("unit web.container"), "/etc/containers/systemd/web.container");
+        assert_eq!(
+            paths("timer backup"),
+            "/etc/systemd/system/backup.service /etc/systemd/system/backup.timer /etc/systemd/system/backup.service.env"
+        );
+        assert!(paths("repository docker").contains("/etc/apt/sources.list.d/docker.sources"));
+        assert_eq!([paths("package vim"), paths("command /opt/setup")], ["", ""]);
+    }
+}

@@ -1,0 +1,227 @@
+//! The traits that every resource implements.
+
+use super::path;
+use super::{
+    AccountRules, CheckoutRules, CommonAttributes, FactRequest, Facts, LastingDifference, PartRules, PlannedEffects,
+    PublicSecret, ResourceChange, ResourceDeclaration, ResourceId, ScopeRules, TriggerRules, find_kind,
+};
+use std::any::Any;
+use std::sync::Arc;
+use suil_base::core::{Advice, Place, PlainValue, Problem};
+
+/// What the declaration of a resource says, whatever its kind. [`crate::impl_declared`] implements it.
+pub trait Declared {
+    /// The kind, as in module code: `file`, `package`, …
+    fn kind(&self) -> &'static str;
+
+    fn common(&self) -> &CommonAttributes;
+
+    /// Identifies the resource among those of its kind: a path, the name of a package, …
+    fn name(&self) -> &str {
+        &self.common().name
+    }
+
+    /// The place of the declaration in the module's code.
+    fn place(&self) -> Option<Place> {
+        self.common().place
+    }
+
+    /// The declaration in the module's code.
+    fn declaration(&self) -> &ResourceDeclaration {
+        &self.common().declaration
+    }
+
+    /// Ids of resources that must be handled before this one, in addition to the order of the list.
+    fn needs(&self) -> Vec<ResourceId> {
+        self.common().needs.clone()
+    }
+
+    fn id(&self) -> ResourceId {
+        ResourceId::new(self.kind(), self.name())
+    }
+
+    /// A problem with the resource, at its place.
+    fn problem(&self, what: &str) -> Problem {
+        Problem { place: self.place(), ..Problem::new(format!("{} `{}`: {what}", self.kind(), self.name())) }
+    }
+}
+
+/// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
+pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
+    /// The one form of a name that has several spellings.
+    fn normal_name(&self) -> String {
+        self.name().to_owned()
+    }
+
+    /// The facts that [`Resource::compare`] needs.
+    fn requests(&self) -> Vec<FactRequest>;
+
+    /// The desired state as data: for tests, for `--output json`, and to compare the declarations of two modules. It
+    /// has the sha256 of a content, never the text.
+    fn wanted(&self) -> PlainValue;
+
+    /// The texts that the resource writes to a node, each with its name, for example a path. Contents that must not be
+    /// shown, are too large or are not text are left out.
+    fn texts(&self) -> Vec<(String, String)> {
+        Vec::new()
+    }
+
+    /// The contents whose sha256 is in [`Resource::wanted`] or may be in a change.
+    fn hashed_contents(&self) -> Vec<&[u8]> {
+        Vec::new()
+    }
+
+    /// Compares the desired state with the facts. Returns the changes that remove the difference, in order; none if
+    /// nothing differs. With `force`, most kinds return a change even if nothing differs.
+    ///
+    /// # Errors
+    /// A required fact is unknown, so no decision is possible.
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem>;
+
+    /// The path that the resource owns, and which part of it.
+    fn claim(&self) -> Option<(&str, PathClaim)> {
+        None
+    }
+
+    /// Changes `facts` to what a run would find after this resource's changes. Tests of modules plan with the result,
+    /// which must need no changes.
+    fn simulate(&self, facts: &mut Facts);
+
+    /// The programs that its changes run on a node; see [`super::ResourceKind::tools`].
+    fn tools(&self) -> Vec<&'static str> {
+        find_kind(self.kind()).map(|kind| kind.tools.to_vec()).unwrap_or_default()
+    }
+
+    /// The resource that keeps the owner, group and mode of an existing file unless the data gives them; `None` if that is no
+    /// difference.
+    fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
+        None
+    }
+
+    /// A secret of its declaration that all users of the node can read, whatever the modes of its files are.
+    fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
+        None
+    }
+
+    /// A warning about the node that no change of it removes. The plan gives it its place.
+    fn warn(&self, _facts: &Facts) -> Option<Problem> {
+        None
+    }
+
+    /// A difference that no operation removes. It fails a run after its last operation, or a plan that has none.
+    fn verify(&self, _facts: &Facts) -> Option<LastingDifference> {
+        None
+    }
+
+    /// The fact that [`Resource::verify`] needs. It is read again after any operation, also of another module.
+    fn request_verification(&self) -> Option<FactRequest> {
+        None
+    }
+
+    /// True if it should exist, not be absent or off.
+    fn is_wanted(&self) -> bool {
+        !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
+    }
+
+    /// Its entry in the node's list, from which [`super::RemovalRule::build`] can build its removal.
+    fn list_entry(&self) -> ResourceId {
+        self.id()
+    }
+
+    /// The resources that it belongs to, such as its owner. They are not removed while it is in the data.
+    fn list_dependencies(&self) -> Vec<ResourceId> {
+        let wanted = self.wanted();
+        let find = |kind, key| Some(ResourceId::new(kind, wanted.get(key)?.as_str()?));
+        find("user", "owner").into_iter().chain(find("group", "group")).collect()
+    }
+
+    /// True if it needs `folder`, or something in it.
+    fn uses_path(&self, folder: &str) -> bool {
+        path::is_below(self.name(), folder)
+    }
+
+    /// Advice for a change that is still needed after a run. `is_done`: the run has performed it.
+    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
+        None
+    }
+
+    /// Each type that implements [`TriggerRules`] returns itself.
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        None
+    }
+
+    /// Each type that implements [`AccountRules`] returns itself.
+    fn as_account(&self) -> Option<&dyn AccountRules> {
+        None
+    }
+
+    /// Each type that implements [`CheckoutRules`] returns itself.
+    fn as_checkout(&self) -> Option<&dyn CheckoutRules> {
+        None
+    }
+
+    /// Each type that implements [`PartRules`] returns itself.
+    fn as_part(&self) -> Option<&dyn PartRules> {
+        None
+    }
+
+    /// Each type that implements [`ScopeRules`] returns itself.
+    fn as_scoped(&self) -> Option<&dyn ScopeRules> {
+        None
+    }
+}
+
+impl dyn Resource {
+    /// The resource as its own type, for code that asks about one kind.
+    pub fn downcast<T: Resource>(&self) -> Option<&T> {
+        (self as &dyn Any).downcast_ref()
+    }
+
+    /// The requests whose answers are stored: see [`FactRequest::outside_state`].
+    pub fn state_requests(&self) -> Vec<FactRequest> {
+        self.requests().into_iter().filter(|request| request.is_state).collect()
+    }
+
+    /// See [`TriggerRules::triggers`]. Most resources have none.
+    pub fn triggers(&self) -> Vec<ResourceTrigger> {
+        self.as_triggered().map(TriggerRules::triggers).unwrap_or_default()
+    }
+}
+
+/// True for a place in the files of a stock module.
+pub fn is_stock_place(place: Place) -> bool {
+    place.to_string().starts_with("stock:")
+}
+
+/// The explanation of a difference that an operation did not remove.
+pub struct DriftAdvice {
+    pub note: Option<String>,
+    pub help: Advice,
+}
+
+/// Which part of a path a resource owns.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum PathClaim {
+    /// All of it: the next run undoes changes by others.
+    Whole,
+    /// Owner and mode, but not the content.
+    Access,
+    /// Some lines.
+    Part,
+}
+
+/// A reaction of one resource to a change of another.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub struct ResourceTrigger {
+    pub on: ResourceId,
+    pub action: TriggerAction,
+}
+
+/// In order of weight: a restart includes a reload.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum TriggerAction {
+    Reload,
+    Restart,
+    Run,
+}
