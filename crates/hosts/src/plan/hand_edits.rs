@@ -2,9 +2,9 @@
 
 use super::undo::JournalListing;
 use super::{DesiredState, NodePlan};
-use crate::resource::files::path::{PATH_FACT, PathDigest};
 use crate::resource::files::shared_content::request_digest;
 use crate::resource::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::path::{PATH_FACT, PathDigest};
 use crate::resource::{FactRequest, Facts, FoundFile, ReplacedFile, ResourceId};
 use suil_base::core::PlainValue;
 
@@ -56,7 +56,8 @@ impl DesiredState {
     pub(super) fn list_edited_resources(&self, facts: &Facts) -> Vec<EditedResource> {
         let mut edited = Vec::new();
         for resource in self.resources() {
-            let mut files = resource.list_edited_files(facts);
+            let Some(checkout) = resource.as_checkout() else { continue };
+            let mut files = checkout.list_edited_files(facts);
             files.retain(|path| !self.resources().any(|one| one.claim().is_some_and(|(own, _)| own == path)));
             if files.is_empty() {
                 continue;

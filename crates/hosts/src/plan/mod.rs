@@ -40,17 +40,19 @@ mod verification;
 pub use crate::catalogue::{ChosenWitness, NodeCount};
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
-pub use crate::resource::files::{path::is_below, shared_content, written_file};
+pub use crate::resource::files::{shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
 pub(crate) use crate::resource::node_tools;
 pub use crate::resource::packages::package_contents::PackageContents;
-pub use crate::resource::services::{crashing_units, service_files::ServiceFiles};
+pub use crate::resource::path::is_below;
+pub use crate::resource::services::{crashing_units, service_files::ServiceFiles, unit::list_unit_files};
 pub use crate::resource::{
-    ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange, FileContent, FileCopy,
-    FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts, OperationVerb, Probe,
-    REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange, ResourceDiff, ResourceId,
-    Revocation, SavedLayerPlan, ScriptTurn, ServiceGuard, ServiceReadiness, ServiceStep, TriggerAction, Undo,
-    UndoLimit, UserAttributes, find_user_attributes, is_access_unit, node_memory, removal, secret_content, to_user_id,
+    AccountRules, ActionCode, CommandGuard, Effect, FactAnswer, FactFields, FactRequest, Facts, FailedChange,
+    FileContent, FileCopy, FoundFile, HealthProbe, MachineRestart, NodeState, OperationAction, OperationAttempts,
+    OperationVerb, Probe, REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange,
+    ResourceDiff, ResourceId, Revocation, SavedLayerPlan, ScopeRules, ScriptTurn, ServiceGuard, ServiceReadiness,
+    ServiceStep, TriggerAction, Undo, UndoLimit, UserAttributes, find_health_settings, find_user_attributes,
+    is_access_unit, is_edit, node_memory, removal, secret_content, to_user_id,
 };
 pub use crate::resource::{Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;
@@ -268,7 +270,7 @@ impl Operation {
     }
 
     pub fn installs_new_packages(&self) -> bool {
-        self.change.undo.stays.iter().any(|(_, why)| *why == crate::resource::packages::package_transaction::STAYS)
+        self.change.undo.stays.iter().any(|(_, why)| *why == crate::resource::package_transaction::STAYS)
     }
 
     /// True if the operation creates a resource, and its entry in the node's list covers all written files.

@@ -1,7 +1,7 @@
 //! Compares resources with given facts, for changes that must not be made on the machine that runs the tests.
 
-use super::files::path;
-use super::*;
+use crate::resource::compare::plan_changes;
+use crate::resource::shared::*;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJsaAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
@@ -214,7 +214,7 @@ fn a_content_that_is_no_text_or_not_to_be_shown_is_a_digest_in_the_diff() {
 
 #[test]
 fn a_last_line_that_ends_with_a_lone_cr_is_read_alike_before_and_after_an_edit() {
-    use super::files::file_edit::trim_line_end;
+    use crate::resource::files::file_edit::trim_line_end;
     for line in ["a", "a\n", "a\r\n", "a\r"] {
         assert_eq!(trim_line_end(line.as_bytes()), b"a", "{line:?}");
     }
@@ -234,7 +234,7 @@ fn a_line_of_a_file_that_a_package_brings_is_set_on_the_node() {
 fn a_plan_shows_the_first_line_of_a_long_test() {
     let command =
         built("command", "reload", "{run: x, triggered_by: [file /f], unless: \"# it is done\\ntest -e /done\\n\"}");
-    let change = command.fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
+    let change = command.as_triggered().unwrap().fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
     assert_eq!(change.judged_then, Some(ChangeNote::Guards("it runs only if `# it is done …` fails".to_owned())));
 }
 
@@ -245,7 +245,7 @@ fn a_command_that_waits_for_another_runs_only_then() {
     facts.insert(command.requests().remove(0), FactAnswer::Known(FactFields::from_pairs([("status", "1")])));
     assert_eq!(planned(std::slice::from_ref(&command), &facts).len(), 0);
     assert_eq!(command.triggers(), [ResourceTrigger { on: ResourceId::new("file", "/f"), action: TriggerAction::Run }]);
-    let change = command.fire(TriggerAction::Run, &facts, &[]).expect("a change");
+    let change = command.as_triggered().unwrap().fire(TriggerAction::Run, &facts, &[]).expect("a change");
     let guard = "if (\nset +eu\ntest -e /done\n) >/dev/null 2>&1; then exit 0; fi\n(\nset +u\nx\n)\n";
     assert_eq!(change.action.to_script(), guard);
 }

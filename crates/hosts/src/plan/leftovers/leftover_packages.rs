@@ -13,7 +13,8 @@ use crate::resource::packages::{package::to_package_id, pruned_package::add_comp
 use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::services::service::{find_real_unit, to_service_id};
 use crate::resource::{
-    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, sort_resources,
+    AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, is_mount,
+    sort_resources,
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -46,7 +47,7 @@ impl<'a> PackageSurvey<'a> {
         let leaving = Vec::from_iter(self.dropped.iter().map(String::as_str).chain(absent)).join(" ");
 
         let graph = build_graph_command(self.tool, self.resources, self.facts);
-        let (tool, coming) = (self.tool.rules().name, quote_coming_packages(self.resources, self.facts));
+        let (tool, coming) = (self.tool.name(), quote_coming_packages(self.resources, self.facts));
         format!("{graph}survey_orphans {tool} {} {coming}\n", shell::quote(&leaving))
     }
 
@@ -64,7 +65,7 @@ impl<'a> PackageSurvey<'a> {
         let memory = NodeMemory::read(self.facts);
         let paths = list_replaced_files(&memory.managed).filter(|path| !self.leftovers.declared.has_path(path));
 
-        format!("survey_contents {}\n", shell::join([self.tool.rules().name, &names].into_iter().chain(paths)))
+        format!("survey_contents {}\n", shell::join([self.tool.name(), &names].into_iter().chain(paths)))
     }
 
     /// Completes the leftovers with the answer to the second question.
@@ -114,7 +115,7 @@ impl<'a> PackageSurvey<'a> {
             users.pruned_paths.extend(leftover.id.footprint().paths);
         }
         let removals = self.leftovers.found.iter().filter(|one| one.is_prunable()).map(|one| &one.removal);
-        let mounts = removals.chain(self.resources).filter(|one| one.is_mount() && !one.is_wanted());
+        let mounts = removals.chain(self.resources).filter(|one| is_mount(&***one) && !one.is_wanted());
         users.removed_mounts.extend(mounts.map(|mount| mount.name().to_owned()));
 
         users.pruned_paths.extend(contents.originals.iter().map(|original| original.path.clone()));
@@ -259,7 +260,7 @@ impl Leftovers {
 }
 
 pub(super) fn build_graph_command(tool: PackageTool, resources: &[Arc<dyn Resource>], facts: &Facts) -> String {
-    format!("survey_packages {} {}\n", tool.rules().name, quote_coming_packages(resources, facts))
+    format!("survey_packages {} {}\n", tool.name(), quote_coming_packages(resources, facts))
 }
 
 fn quote_coming_packages(resources: &[Arc<dyn Resource>], facts: &Facts) -> String {

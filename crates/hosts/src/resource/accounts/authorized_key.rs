@@ -2,8 +2,10 @@
 
 use super::key_removal;
 use super::keys_fact::{KeysFact, UserKeys, read_keys, request_keys};
-use crate::common_methods;
-use crate::resource::*;
+use super::user;
+use crate::impl_declared;
+use crate::resource::shared::changes::revocations;
+use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "authorized_key",
@@ -71,29 +73,9 @@ pub fn find_key_user(name: &str) -> &str {
     name.split_once(": ").map_or(name, |(user, _)| user)
 }
 
-/// The type and body of the key in a line. The options before them may contain quoted spaces.
-pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
-    let mut quoted = false;
-    let mut words = line.split(|c: char| {
-        quoted ^= c == '"';
-        c.is_ascii_whitespace() && !quoted
-    });
-    let is_type = |word: &&str| {
-        ["ssh-", "ecdsa-", "sk-ssh-", "sk-ecdsa-"].iter().any(|start| word.starts_with(start)) && !word.contains('=')
-    };
-    let kind = words.by_ref().find(is_type)?;
-    let body = words.find(|word| !word.is_empty())?;
-    let base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
-    (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
-}
+impl_declared!(AuthorizedKeyResource, KIND.name);
 
 impl Resource for AuthorizedKeyResource {
-    common_methods!("authorized_key");
-
-    fn part_of(&self) -> Option<ResourceId> {
-        Some(user::to_user_id(&self.user))
-    }
-
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }
@@ -159,6 +141,16 @@ impl Resource for AuthorizedKeyResource {
         let lines = text.lines().filter(|line| !self.is_in(line)).chain(wanted_line);
         keys.content = Some(lines.flat_map(|line| [line, "\n"]).collect::<String>().into_bytes());
         facts.put(&self.request(), &KeysFact::Account(keys));
+    }
+
+    fn as_part(&self) -> Option<&dyn PartRules> {
+        Some(self)
+    }
+}
+
+impl PartRules for AuthorizedKeyResource {
+    fn part_of(&self) -> ResourceId {
+        user::to_user_id(&self.user)
     }
 }
 

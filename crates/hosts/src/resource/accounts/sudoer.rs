@@ -2,9 +2,9 @@
 
 use crate::resource::files::file::FileResource;
 use crate::resource::files::file_access::DesiredAccess;
-use crate::resource::node_memory::{ListState, NodeMemory};
-use crate::resource::*;
-use crate::{file_content_methods, file_methods};
+use crate::resource::shared::node_memory::{ListState, NodeMemory};
+use crate::resource::shared::*;
+use crate::{file_content_methods, impl_declared};
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "sudoer",
@@ -114,8 +114,9 @@ fn find_free_user(rules: &str) -> Option<&str> {
     }
 }
 
+impl_declared!(SudoerResource, KIND.name, file.common);
+
 impl Resource for SudoerResource {
-    file_methods!("sudoer");
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -175,7 +176,7 @@ impl SudoerResource {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::FactFields;
+    use crate::resource::shared::FactFields;
 
     #[test]
     fn a_later_rule_for_a_group_does_not_ask_a_free_user_for_the_password() {

@@ -2,9 +2,9 @@
 
 use super::command_settings::ScriptGuard;
 use super::exclusive_attributes::check_exclusive;
-use crate::common_methods;
-use crate::resource::files::path::add_place;
-use crate::resource::*;
+use crate::impl_declared;
+use crate::resource::shared::path::add_place;
+use crate::resource::shared::*;
 use suil_base::core::{ProblemSubject, problem::ProblemKind, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -117,9 +117,9 @@ impl AttributeValue for ExpectedValues {
     }
 }
 
-impl Resource for InForceResource {
-    common_methods!("in_force");
+impl_declared!(InForceResource, KIND.name);
 
+impl Resource for InForceResource {
     fn requests(&self) -> Vec<FactRequest> {
         vec![self.request()]
     }

@@ -1,8 +1,7 @@
 //! `wait`: waits for a port, a path, an answer or a command after the resources that it needs have changed.
 
-use super::probe::Probe;
-use crate::common_methods;
-use crate::resource::*;
+use crate::impl_declared;
+use crate::resource::shared::*;
 use std::time::Duration;
 use suil_base::core::duration::format_duration;
 
@@ -21,23 +20,6 @@ pub const KIND: ResourceKind = ResourceKind {
     removal: None,
     mount_order: MountOrder::ByPath,
 };
-
-/// The attributes of a `wait`, and `ready` of a service.
-#[derive(Clone, PartialEq, Eq, Debug, Attributes)]
-pub struct WaitCondition {
-    #[attribute(flatten)]
-    pub probe: Probe,
-    /// How long to wait before the node fails.
-    #[attribute(default = "60s")]
-    pub timeout: Duration,
-}
-
-impl WaitCondition {
-    pub fn describe(&self) -> PlainValue {
-        let (key, value) = self.probe.describe();
-        PlainValue::from_texts([(key, value.as_str()), ("timeout", &format_duration(self.timeout))])
-    }
-}
 
 /// The time that the node has in addition, since its last attempt may begin right before the end.
 const GRACE: Duration = Duration::from_secs(60);
@@ -59,9 +41,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(WaitResource { common, condition }))
 }
 
-impl Resource for WaitResource {
-    common_methods!("wait");
+impl_declared!(WaitResource, KIND.name);
 
+impl Resource for WaitResource {
     fn requests(&self) -> Vec<FactRequest> {
         Vec::new()
     }
@@ -75,6 +57,14 @@ impl Resource for WaitResource {
         Ok(Vec::new())
     }
 
+    fn simulate(&self, _facts: &mut Facts) {}
+
+    fn as_triggered(&self) -> Option<&dyn TriggerRules> {
+        Some(self)
+    }
+}
+
+impl TriggerRules for WaitResource {
     fn triggers(&self) -> Vec<ResourceTrigger> {
         self.common.needs.iter().map(|on| ResourceTrigger { on: on.clone(), action: TriggerAction::Run }).collect()
     }
@@ -94,6 +84,4 @@ impl Resource for WaitResource {
             ..ResourceChange::default()
         })
     }
-
-    fn simulate(&self, _facts: &mut Facts) {}
 }

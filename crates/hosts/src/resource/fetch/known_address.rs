@@ -3,8 +3,10 @@
 //! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address. SHA256 is
 //! `-` for a trusted download.
 
-use crate::resource::node_memory::NodeMemory;
-use crate::resource::{Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, Undo};
+use crate::resource::shared::node_memory::NodeMemory;
+use crate::resource::shared::{
+    Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, ScopeRules, Undo,
+};
 use suil_base::core::{digest, shell};
 
 const ENTRY: &str = "address";
@@ -63,7 +65,7 @@ impl KnownAddresses {
         }
 
         let has_changed = !entries.is_empty() && !has_present;
-        entries.retain(|entry| Some(entry) != resource.scope_entry().as_ref());
+        entries.retain(|entry| Some(entry) != resource.as_scoped().and_then(ScopeRules::scope_entry).as_ref());
         KnownAddresses { has_changed, outdated: entries }
     }
 

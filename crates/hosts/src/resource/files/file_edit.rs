@@ -1,10 +1,15 @@
 //! Edits in a file that others edit as well. Its owner, its mode and the rest of its content do not change.
 
+use super::block::BlockResource;
 use super::edit_attributes::EditOptions;
-use super::file::{build_staging_script, build_validation_script, decode_text};
+use super::file::decode_text;
 use super::file_access::{self, DesiredAccess};
-use super::path::{self, ContentDetail, PathState, PathType};
-use crate::resource::*;
+use super::line::LineResource;
+use super::replace::ReplaceResource;
+use super::setting::SettingResource;
+use crate::resource::shared::changes::put_script::{build_staging_script, build_validation_script};
+use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::*;
 use std::borrow::Cow;
 use suil_base::core::{CollectMap, shell};
 
@@ -43,10 +48,6 @@ macro_rules! edit_methods {
             self.edit.compare(self, facts, plan, force)
         }
 
-        fn as_edit(&self) -> Option<(&FileEdit, &dyn ContentRewrite)> {
-            Some((&self.edit, self))
-        }
-
         fn claim(&self) -> Option<(&str, PathClaim)> {
             Some((&self.edit.path, PathClaim::Part))
         }
@@ -57,6 +58,25 @@ macro_rules! edit_methods {
     };
 }
 pub(super) use edit_methods;
+
+/// For an edit of a file: the file, and the change of its text.
+pub fn find_edit(resource: &dyn Resource) -> Option<(&FileEdit, &dyn ContentRewrite)> {
+    if let Some(line) = resource.downcast::<LineResource>() {
+        Some((&line.edit, line))
+    } else if let Some(block) = resource.downcast::<BlockResource>() {
+        Some((&block.edit, block))
+    } else if let Some(setting) = resource.downcast::<SettingResource>() {
+        Some((&setting.edit, setting))
+    } else {
+        let replace = resource.downcast::<ReplaceResource>()?;
+        Some((&replace.edit, replace))
+    }
+}
+
+/// True for a `line`, a `block`, a `setting` or a `replace`.
+pub fn is_edit(resource: &dyn Resource) -> bool {
+    find_edit(resource).is_some()
+}
 
 /// The common part of `line`, `block`, `setting` and `replace`.
 #[derive(Clone, Debug)]
@@ -270,7 +290,7 @@ impl FileEdit {
             guard: Some(CommandGuard::only_if(&is_needed, "the file needs no change")),
             brings: vec![Effect::Path(self.path.clone()), Effect::Unread(self.path.clone())],
             replaces: vec![ReplacedFile::new(&self.path, FoundFile::Missing)],
-            guards_access: file_access::is_access_path(&self.path),
+            guards_access: access_paths::is_access_path(&self.path),
             ..ResourceChange::default()
         }
     }
@@ -328,4 +348,12 @@ pub fn join_lines<'a>(lines: impl IntoIterator<Item = &'a Cow<'a, [u8]>>, end: &
         out.extend_from_slice(line);
     }
     out
+}
+
+/// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
+pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
+    match resource.hashed_contents().first().filter(|_| !is_edit(resource)) {
+        Some(content) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),
+        None => Vec::from_iter(list_wanted_lines(resource, facts)),
+    }
 }

@@ -4,9 +4,8 @@ use super::sysctl_value::{
     LaterLine, find_interface, find_later_line, find_saved_value, has_value, is_same_value, is_word_for_number,
     normalize_value, read_key, swap_separators,
 };
-use crate::common_methods;
-use crate::resource::files::file_access;
-use crate::resource::*;
+use crate::impl_declared;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -125,9 +124,9 @@ fn build_removal(id: &ResourceId) -> BuiltResource {
     build_absent(KIND.name, key, [("file", file)])
 }
 
-impl Resource for SysctlResource {
-    common_methods!("sysctl");
+impl_declared!(SysctlResource, KIND.name);
 
+impl Resource for SysctlResource {
     fn normal_name(&self) -> String {
         self.key()
     }
@@ -170,7 +169,7 @@ impl Resource for SysctlResource {
         let mut change = ResourceChange {
             title: format!("set {key} to {value}"),
             creates: saved.is_none(),
-            guards_access: file_access::is_access_sysctl(&key),
+            guards_access: access_paths::is_access_sysctl(&key),
             brings: vec![Effect::Path(self.attributes.file.clone())],
             undo: Undo::saves(sets_now.then(|| NodeState::Value("sysctl", self.proc_path()))),
             ..ResourceChange::default()

@@ -4,9 +4,9 @@ use super::installed_package::InstalledPackage;
 use super::leaving_packages::LeavingPackages;
 use super::package::{KIND, request_package};
 use super::package_contents::PackageContents;
-use super::package_transaction::{PackageAction, PackageStep, PrunedState};
-use crate::common_methods;
-use crate::resource::*;
+use crate::impl_declared;
+use crate::resource::shared::changes::package_transaction::{PackageAction, PackageStep, PrunedState};
+use crate::resource::shared::*;
 
 #[derive(Debug)]
 struct PrunedPackage {
@@ -64,9 +64,9 @@ pub fn add_companions(
     })
 }
 
-impl Resource for PrunedPackage {
-    common_methods!(KIND.name);
+impl_declared!(PrunedPackage, KIND.name);
 
+impl Resource for PrunedPackage {
     fn requests(&self) -> Vec<FactRequest> {
         self.companions.iter().map(|name| request_package(name)).chain(self.removal.requests()).collect()
     }

@@ -3,10 +3,10 @@
 
 use super::repository_key::{RepositoryKey, build_downloaded_key, check_fingerprints};
 use super::repository_settings::{RepositoryLack, RepositorySettings};
-use crate::common_methods;
-use crate::resource::files::path::{self, PathState};
+use crate::impl_declared;
 use crate::resource::services::unit::{build_root_file, stage_on_node};
-use crate::resource::*;
+use crate::resource::shared::path::{self, PathState};
+use crate::resource::shared::*;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -112,9 +112,9 @@ fn build_files(
     Ok(RepositoryFiles { tool, files, source, lack: (rules.find_lack)(settings) })
 }
 
-impl Resource for RepositoryResource {
-    common_methods!("repository");
+impl_declared!(RepositoryResource, KIND.name);
 
+impl Resource for RepositoryResource {
     fn is_wanted(&self) -> bool {
         self.present
     }
@@ -279,7 +279,7 @@ impl RepositoryResource {
         }
 
         if self.present && self.enabled {
-            let tool = of_tool.tool.rules().name;
+            let tool = of_tool.tool.name();
             script += &format!("repository_lists {tool} {} {}\n", shell::quote(&of_tool.source), self.name());
         }
         merged.action.code = ActionCode::Script(script + "repository_done\n");

@@ -1,11 +1,12 @@
 //! Gives a file of a removed package its original content back, so that the next installation does not start with suil's text.
 
 use super::package_contents::PackagedOriginal;
-use crate::common_methods;
-use crate::resource::files::path::{PathState, PathType};
+use crate::impl_declared;
 use crate::resource::files::{file, shared_content::request_digest};
-use crate::resource::node_memory::{NodeMemory, name_path_subject};
-use crate::resource::*;
+use crate::resource::shared::changes::originals;
+use crate::resource::shared::node_memory::{NodeMemory, name_path_subject};
+use crate::resource::shared::path::{PathState, PathType};
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
 #[derive(Debug)]
@@ -26,9 +27,9 @@ impl RestoredFile {
     }
 }
 
-impl Resource for RestoredFile {
-    common_methods!(file::KIND.name);
+impl_declared!(RestoredFile, file::KIND.name);
 
+impl Resource for RestoredFile {
     fn requests(&self) -> Vec<FactRequest> {
         vec![request_digest(self.name())]
     }

@@ -1,10 +1,10 @@
 //! The jobs that Ansible's `cron` has written, each after a line `#Ansible: NAME`. A job of suil never runs beside its twin.
 
 use super::cron_job::CronAttributes;
-use crate::resource::*;
+use crate::resource::shared::*;
 use suil_base::core::shell;
 
-pub const FACT: &str = "ansible_jobs";
+const FACT: &str = "ansible_jobs";
 
 #[derive(Fields)]
 struct AnsibleJobsFact {
@@ -179,7 +179,7 @@ pub(super) struct WantedJobs {
 }
 
 pub(super) fn request_ansible_jobs() -> FactRequest {
-    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"])
+    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"]).outside_state()
 }
 
 impl WantedJobs {

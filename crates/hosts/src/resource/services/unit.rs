@@ -2,9 +2,10 @@
 //! generates a unit. systemd reloads its units after a change.
 
 use super::service::{self, UnitState};
-use crate::resource::files::path;
-use crate::resource::*;
-use crate::{common_methods, file_content_methods};
+use crate::resource::files::file;
+use crate::resource::shared::declarations::build_resource;
+use crate::resource::shared::*;
+use crate::{file_content_methods, impl_declared};
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -211,8 +212,9 @@ pub fn build_openrc_problem(resource: &dyn Resource, instead: &str) -> Problem {
     problem.help(format!("use {instead}, or leave it out on this system"))
 }
 
+impl_declared!(UnitResource, KIND.name);
+
 impl Resource for UnitResource {
-    common_methods!("unit");
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {
@@ -329,4 +331,12 @@ impl UnitResource {
         change.action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
         change.undo.states.push(NodeState::Unit(self.unit.clone()));
     }
+}
+
+/// The resources that could write the file of `unit`, or the template of an instance.
+pub fn list_unit_files(unit: &str) -> Vec<ResourceId> {
+    let template = unit.split_once('@').map(|(name, _)| format!("{name}@.service"));
+    let list_ids =
+        |name: String| [ResourceId::new(file::KIND.name, &find_unit_path(&name)), ResourceId::new(KIND.name, &name)];
+    template.into_iter().chain([unit.to_owned()]).flat_map(list_ids).collect()
 }
