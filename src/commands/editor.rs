@@ -30,9 +30,6 @@ impl Editor {
     }
 
     /// The same with other variables.
-    ///
-    /// # Errors
-    /// As [`Editor::find`].
     pub fn from_variables(names: &[&str]) -> Result<Editor, Problem> {
         let set = names.iter().copied().find_map(|name| Some((name, read_variable(name)?)));
         let words = match set {

@@ -22,9 +22,6 @@ const POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 /// Shows `text` in the pager if stdout is a terminal with fewer lines, or else prints it. Returns true if the pager was
 /// opened. Ctrl-C ends it.
-///
-/// # Errors
-/// The output cannot be written.
 fn print_paged(text: &str, cancellation: &Cancellation) -> Result<bool, Problem> {
     match find_pager(text).and_then(|words| open_pager(&words, text).ok()) {
         Some(pager) => {

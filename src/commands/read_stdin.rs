@@ -5,9 +5,6 @@ use suil_base::core::Problem;
 use zeroize::Zeroizing;
 
 /// Reads stdin to its end.
-///
-/// # Errors
-/// Stdin cannot be read.
 pub fn read_stdin() -> Result<Zeroizing<Vec<u8>>, Problem> {
     let mut bytes = Zeroizing::new(Vec::new());
     let read = std::io::stdin().lock().read_to_end(&mut bytes);

@@ -103,9 +103,6 @@ fn unpack(packed: Vec<u8>) -> Result<Vec<u8>, String> {
 }
 
 /// Encrypts a file in its place, for the owner of `recipient`.
-///
-/// # Errors
-/// The key is not valid, or the file cannot be written.
 pub fn encrypt_plan(path: &Path, recipient: &str) -> Result<(), Problem> {
     let failed = |what: String| Problem::new(format!("the plan cannot be encrypted: {what}"));
     #[expect(deprecated, reason = "jobs and servers of every release use X25519")]

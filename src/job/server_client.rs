@@ -105,9 +105,6 @@ impl ServerClient {
     }
 
     /// Calls the server. A call without an answer is repeated a few times.
-    ///
-    /// # Errors
-    /// The server does not answer, or refuses.
     pub fn call(&self, method: &Method, path: &str, body: Option<&Value>) -> Result<Value, CallFailure> {
         let mut pauses = PAUSES.iter();
         loop {
@@ -142,9 +139,6 @@ impl ServerClient {
     }
 
     /// Calls the server until it answers, or until `longest` has passed.
-    ///
-    /// # Errors
-    /// As [`ServerClient::call`].
     pub fn call_patiently(
         &self,
         method: &Method,

@@ -16,9 +16,6 @@ type UnsavedStates = BTreeMap<String, String>;
 
 /// Encrypts the files of unsaved states for `recipient`, and names the result in the outputs of the step, which the next step
 /// uploads. Returns the record for these stacks, without its run.
-///
-/// # Errors
-/// A file cannot be read or written.
 pub fn offer_unsaved(files: &BTreeMap<String, PathBuf>, recipient: Option<&str>) -> Result<UnsavedState, Problem> {
     let workflow_run = read_variable("GITHUB_RUN_ID").and_then(|id| id.parse().ok()).unwrap_or_default();
     let record = UnsavedState { workflow_run, ..UnsavedState::default() };
@@ -62,9 +59,6 @@ pub fn download_unsaved(
 }
 
 /// The secret and the public key for unsaved states, if the workflow has set the secret key.
-///
-/// # Errors
-/// The key is not valid.
 pub fn read_state_keys() -> Result<Option<(String, String)>, Problem> {
     let Some(text) = read_variable(STATE_KEY) else { return Ok(None) };
     // A file of keys also has comments.

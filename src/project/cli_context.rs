@@ -18,9 +18,6 @@ pub struct CliContext {
 
 impl CliContext {
     /// Reads the settings of the environment and of the workspace at `root`.
-    ///
-    /// # Errors
-    /// `.env` cannot be read, or a setting is invalid.
     pub fn settings(&self, root: &Path) -> Result<Settings, Problems> {
         let settings = Settings::read(root)?;
         ui::set_colour(settings.colour);

@@ -37,9 +37,6 @@ pub enum GraphSource {
 }
 
 /// The graph of the default branch of a repository, or of a revision.
-///
-/// # Errors
-/// The revision is unknown, or its configuration is invalid.
 pub fn read_served_graph(
     github: &GithubServer,
     repo: &Repository,
@@ -87,9 +84,6 @@ impl GraphSource {
         }
     }
 
-    /// As [`StackGraphCache::graph_of_revision`].
-    ///
-    /// # Errors
     /// As [`StackGraphCache::graph_of_revision`].
     pub fn graph_of_revision(&self, name: &str, repo: &str) -> Result<Arc<IndexedGraph>, ApiError> {
         let github = match self {
@@ -157,9 +151,6 @@ impl StackGraphCache {
     }
 
     /// The current graph. Requests during a scan wait for its result.
-    ///
-    /// # Errors
-    /// A folder cannot be listed, or the configuration is invalid.
     pub fn current_graph(&self) -> Result<Arc<IndexedGraph>, Problems> {
         self.last.get(|| self.scan().map(IndexedGraph::new))
     }

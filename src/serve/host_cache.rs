@@ -66,17 +66,11 @@ impl HostCache {
     }
 
     /// The nodes and their runs.
-    ///
-    /// # Errors
-    /// The inventory or the folder of runs cannot be read.
     pub fn snapshot(&self) -> Result<Arc<HostSnapshot>, Problems> {
         self.last.get(|| self.read_snapshot())
     }
 
     /// The modules of a node, with their data and resources. They are not cached.
-    ///
-    /// # Errors
-    /// The workspace or the node's data cannot be read.
     pub fn describe_modules(&self, node: &str) -> Result<PlainValue, Problems> {
         describe_node::describe_modules(&self.context.load_workspace_without_keys()?, node)
     }

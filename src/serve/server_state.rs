@@ -65,17 +65,11 @@ impl ServerState {
     }
 
     /// Opens the store if there is one, so that a wrong address is reported at the start.
-    ///
-    /// # Errors
-    /// It cannot be reached or read.
     pub fn check_store(&self) -> Result<(), Problem> {
         self.store().map(|_| ())
     }
 
     /// The store; `None` before the first run of the tree has created it.
-    ///
-    /// # Errors
-    /// It cannot be reached or read.
     pub fn store(&self) -> Result<Option<Arc<dyn Store>>, Problem> {
         if let Some(github) = self.github() {
             return Ok(Some(github.store.clone()));
@@ -97,9 +91,6 @@ impl ServerState {
     }
 
     /// The names of the repositories whose rows a caller may see; `None` for all rows.
-    ///
-    /// # Errors
-    /// The tree cannot be read.
     pub fn repo_names(&self, visible: &VisibleRepos) -> Result<Option<Vec<String>>, ApiError> {
         match self.github() {
             Some(_) => Ok(visible.names()),
@@ -108,9 +99,6 @@ impl ServerState {
     }
 
     /// The latest drift results that a caller may see.
-    ///
-    /// # Errors
-    /// The store or the tree cannot be read.
     pub fn drift(&self, store: &dyn Store, visible: &VisibleRepos) -> Result<Vec<DriftRow>, ApiError> {
         let Some(github) = self.github() else { return Ok(store.drift(&self.current_graph()?.graph.repo)?) };
         let repos = served_graphs::list_visible(github, visible)?;
@@ -118,9 +106,6 @@ impl ServerState {
     }
 
     /// The locks that a caller may see.
-    ///
-    /// # Errors
-    /// The store or the tree cannot be read.
     pub fn visible_locks(&self, store: &dyn Store, visible: &VisibleRepos) -> Result<Vec<StoreLock>, ApiError> {
         let names = self.repo_names(visible)?;
         let mut locks = store.locks()?;
@@ -138,9 +123,6 @@ impl ServerState {
     }
 
     /// The locks of the tree.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn locks(&self, store: &dyn Store, repo: &str) -> Result<Vec<StoreLock>, Problem> {
         let own = self.repo_filter(repo);
         let mut locks = store.locks()?;
@@ -159,9 +141,6 @@ impl ServerState {
     }
 
     /// The current graph.
-    ///
-    /// # Errors
-    /// The tree cannot be read.
     pub fn current_graph(&self) -> Result<Arc<IndexedGraph>, ApiError> {
         self.tree.graph(&VisibleRepos::default(), None)
     }
@@ -180,9 +159,6 @@ impl ServerState {
     }
 
     /// Runs blocking work on a separate thread.
-    ///
-    /// # Errors
-    /// The errors of `work`, or it panicked.
     pub async fn run_blocking<T: Send + 'static>(
         self: Arc<ServerState>,
         work: impl FnOnce(&Arc<ServerState>) -> Result<T, ApiError> + Send + 'static,

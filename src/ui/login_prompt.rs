@@ -8,9 +8,6 @@ use suil_hosts::node::transport::prompts::{LoginQuestion, QuestionKind};
 use zeroize::Zeroizing;
 
 /// Asks a question of ssh. An empty answer declines it.
-///
-/// # Errors
-/// The terminal cannot be read.
 pub fn ask_question(question: &LoginQuestion, mask: &Mask) -> Result<Zeroizing<String>, Problem> {
     let text = clean_lines(&mask.apply(question.text.trim_end()));
     let node = &question.node;

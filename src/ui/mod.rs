@@ -79,9 +79,6 @@ pub fn print_stdout(text: &str) -> Result<(), Problem> {
 }
 
 /// The same for data that is not suil's own text: a decrypted value, a JSON document. It is written unchanged.
-///
-/// # Errors
-/// As [`print_stdout`].
 pub fn print_stdout_bytes(bytes: &[u8]) -> Result<(), Problem> {
     write_and_flush(std::io::stdout().lock(), bytes)
 }

@@ -44,9 +44,6 @@ pub fn set_format(form: OutputFormat) {
 
 /// Prints a result. As text, prints `text` at once. For JSON and YAML, only builds `value`, which is printed by
 /// [`print_pending_output`].
-///
-/// # Errors
-/// The output cannot be written.
 pub fn print_result(
     output: OutputFormat,
     text: impl FnOnce() -> String,
@@ -64,9 +61,6 @@ pub fn print_result(
 }
 
 /// Prints a document with its own format that is not a result of suil: a JSON Schema, settings of an editor.
-///
-/// # Errors
-/// The output cannot be written.
 pub fn print_document(output: OutputFormat, value: &PlainValue) -> Result<(), Problem> {
     super::print_stdout(&match output {
         OutputFormat::Text | OutputFormat::Json => write_json(value) + "\n",
@@ -76,9 +70,6 @@ pub fn print_document(output: OutputFormat, value: &PlainValue) -> Result<(), Pr
 
 /// Prints `{version, value, encoding, problems}` with a decrypted value. `encoding` is `text`, or `base64` if the value
 /// is not UTF-8. No copy is kept, and every buffer is overwritten.
-///
-/// # Errors
-/// The output cannot be written.
 pub fn print_plaintext(form: OutputFormat, plaintext: &[u8]) -> Result<(), Problem> {
     lock_pending_output().open = Some(form);
     super::print_stdout_bytes(&format_plaintext(form, plaintext))
@@ -118,9 +109,6 @@ pub(super) fn add_problems(problems: &[Problem], mask: &Mask) {
 }
 
 /// Prints the JSON or YAML document at the end of the command. Without a result and problems, prints nothing.
-///
-/// # Errors
-/// The output cannot be written.
 pub fn print_pending_output() -> Result<(), Problem> {
     let mut kept = lock_pending_output();
     let (form, open, result) = (kept.form, kept.open.take(), kept.result.take());
@@ -213,9 +201,6 @@ impl ListWriter {
     }
 
     /// Adds an item.
-    ///
-    /// # Errors
-    /// The output cannot be written.
     pub fn add(&mut self, mut item: PlainValue) -> Result<(), Problem> {
         mask_output_value(&mut item);
         let item = self.bare(vec![item]);
@@ -235,9 +220,6 @@ impl ListWriter {
     }
 
     /// Prints the remaining items. [`print_pending_output`] prints the end of the document.
-    ///
-    /// # Errors
-    /// The output cannot be written.
     pub fn finish(mut self) -> Result<(), Problem> {
         if self.empty {
             return print_result(

@@ -227,9 +227,6 @@ impl GitRepository {
     }
 
     /// Returns git's stdout, or its error text if it failed.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     fn run_git(&self, args: &[&str]) -> Result<Result<Vec<u8>, String>, Problem> {
         let output = self.command(args).stdin(Stdio::null()).output().map_err(|error| git_start_problem(&error))?;
         Ok(match output.status.success() {

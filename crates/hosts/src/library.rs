@@ -102,9 +102,6 @@ pub fn open_shared_code() -> ModuleDir {
 }
 
 /// The names of the folders in `modules/` that are modules.
-///
-/// # Errors
-/// The folder exists and cannot be read.
 pub fn list_own_modules(tree: &dyn FileTree) -> Result<Vec<String>, Problem> {
     let folders = list_folder(tree, "modules")?.unwrap_or_default();
     let names = folders.into_iter().filter(|(name, is_folder)| *is_folder && !name.starts_with('.'));
@@ -113,9 +110,6 @@ pub fn list_own_modules(tree: &dyn FileTree) -> Result<Vec<String>, Problem> {
 
 impl ModuleLibrary {
     /// Finds the modules of the workspace at `root`, as [`ModuleLibrary::read`] does.
-    ///
-    /// # Errors
-    /// As for [`ModuleLibrary::read`].
     pub fn open(root: &Path) -> Result<ModuleLibrary> {
         ModuleLibrary::read(&(Arc::new(DiskTree::new(root)) as Arc<dyn FileTree>), root)
     }

@@ -51,9 +51,6 @@ fn select_nodes(workspace: &Workspace, chosen: &PlanSelection) -> BTreeSet<Strin
 }
 
 /// Prints that there is nothing to apply.
-///
-/// # Errors
-/// The output cannot be written.
 pub fn print_nothing_to_apply(plan: &ExpectedPlan, context: &CliContext) -> CliResult {
     let nodes = ("nodes", PlainValue::from(Vec::new()));
     let value = || PlainValue::from_iter([("version", PlainValue::Int(1)), nodes, ("plan", plan.to_plain_value())]);

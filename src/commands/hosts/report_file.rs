@@ -29,9 +29,6 @@ pub fn parse(text: &str) -> Result<ReportFile, String> {
 }
 
 /// Finds reports that cannot be written, before the run begins.
-///
-/// # Errors
-/// One problem for each.
 pub fn check(reports: &[ReportFile]) -> Result<(), Problems> {
     let wrong =
         |report: &&ReportFile| report.path.is_dir() || !report.path.parent().is_some_and(|folder| folder.is_dir());
@@ -62,9 +59,6 @@ const LINES: usize = 200;
 
 /// Writes the reports of a run. A new file can only be read by its owner, because it contains text from nodes; an
 /// existing file keeps its mode.
-///
-/// # Errors
-/// One of them cannot be written.
 pub fn write(reports: &[ReportFile], story: &RunReport, details: &OperationDetails) -> Result<(), Problem> {
     write_all(reports, &ReportSubject::Run { story, details })
 }

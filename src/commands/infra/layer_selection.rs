@@ -154,9 +154,6 @@ fn search_tree_root(words: &[String], here: &Path, options: &TreeOptions) -> Opt
 }
 
 /// All folders that may be layers, by their position, sorted.
-///
-/// # Errors
-/// A folder cannot be listed.
 pub fn list_layers(root: &Path, options: &TreeOptions) -> Result<Vec<PathBuf>, Problems> {
     let mut found = Vec::new();
     for stack in list_folders(&root.join(&options.stacks))? {

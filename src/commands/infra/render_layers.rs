@@ -115,9 +115,6 @@ fn init_layers(
 
 /// The output folder of a layer for a command of the user, with the layer's settings. Unless those name a workspace, it is
 /// the one that the user exported or selected.
-///
-/// # Errors
-/// The configuration of the layer cannot be read.
 pub fn user_folder(
     settings: &LayerSettingsReader,
     layer: &StackLayer,

@@ -30,9 +30,6 @@ pub fn find_stack_run(view: &StoreView, name: &str) -> Result<StackRunRow, Probl
 }
 
 /// Returns the one of `runs`, the newest first, that `name` means.
-///
-/// # Errors
-/// As [`find_stack_run`].
 pub fn choose_stack_run(mut runs: Vec<StackRunRow>, name: &str) -> Result<StackRunRow, Problem> {
     let ids: Vec<&str> = runs.iter().map(|run| run.id.as_str()).collect();
     let position =

@@ -37,9 +37,6 @@ enum InstanceStates {
 }
 
 /// Writes the instances of each stack that has such files, and no settings of its own yet.
-///
-/// # Errors
-/// A file cannot be written.
 pub fn write_variable_instances(tree: &StackTree) -> Result<Vec<InstanceFile>, Problem> {
     let mut written = Vec::new();
     for stack in tree.graph.stacks.iter().filter(|stack| !stack.external && stack.instance.is_empty()) {

@@ -77,9 +77,6 @@ pub(super) fn locate_in_workspace(workspace: &Workspace, file: &Path) -> Result<
 }
 
 /// Reads the settings, and opens the workspace if there is one. Values can be encrypted outside of a workspace too.
-///
-/// # Errors
-/// The given workspace does not exist, or a setting is invalid.
 pub fn read_settings_and_workspace(context: &CliContext) -> Result<(Settings, Option<Workspace>), Problems> {
     match (context.find_workspace_root(), &context.workspace) {
         (Ok(root), _) => Ok((context.settings(&root)?, Some(Workspace::open(&root)?))),

@@ -32,9 +32,6 @@ impl Settings {
     }
 
     /// The vault of a run. The identities and all decrypted secrets are added to `mask`.
-    ///
-    /// # Errors
-    /// As [`Settings::keys`].
     pub fn vault(&self, mask: &Mask) -> Result<Vault, Problems> {
         Ok(Vault::new(self.read_keys(mask)?, mask.clone()))
     }

@@ -39,9 +39,6 @@ pub struct LayerWork<'a> {
 
 impl LayerTree {
     /// Scans the tree at `root`, and opens its store. Plans are saved below `held`.
-    ///
-    /// # Errors
-    /// The tree cannot be scanned, a setting is invalid, or the store cannot be opened.
     pub fn open(root: &Path, held: &Path, mask: &Mask, context: &CliContext) -> Result<LayerTree> {
         let (tree, _) =
             stack_tree::open(&StackTreeArgs { repo_root: Some(root.to_owned()), repo: None }, None, context)?;
@@ -60,9 +57,6 @@ impl LayerTree {
     }
 
     /// Prepares the layer that a node calls `name`. `tool` replaces the program of the tree.
-    ///
-    /// # Errors
-    /// The settings of the layer are invalid.
     pub fn find_stack(&self, name: &str, held: &HeldStack, tool: Option<&str>) -> Result<TerraformStack> {
         let StackContext { environment, graph, .. } = &self.context;
         let known = graph.stacks.iter().find(|stack| !stack.external && stack.key == held.key);
@@ -105,9 +99,6 @@ impl LayerTree {
 
 impl LayerWork<'_> {
     /// Plans the layer, and saves the plan.
-    ///
-    /// # Errors
-    /// A guard, a hook, the render or Terraform failed.
     pub fn plan(&self) -> Result<StackPlan, Problem> {
         self.with_run(StackRunMode::Plan, |run| run.plan_alone())
     }

@@ -50,9 +50,6 @@ impl HostWorkspace {
     }
 
     /// The workspace.
-    ///
-    /// # Errors
-    /// It cannot be opened.
     fn loaded(&self) -> Result<&LoadedWorkspace, Problems> {
         if let Some(loaded) = self.loaded.get() {
             return Ok(loaded);
@@ -63,9 +60,6 @@ impl HostWorkspace {
 
     /// The keys of the layers whose templates read changed host data. If the base revision is unknown, all layers that
     /// read host data are included as soon as a data file has changed.
-    ///
-    /// # Errors
-    /// A setting is invalid, or git cannot compare.
     pub fn layers_with_changed_data(&self, tree: &StackTree, changes: &ChangedPaths) -> Result<Vec<String>, Problems> {
         let root = self.root.as_path();
         let changed = match &changes.base {
@@ -144,9 +138,6 @@ impl HostWorkspace {
     }
 
     /// The nodes with affected layers, and those whose data reads the outputs of affected layers.
-    ///
-    /// # Errors
-    /// A setting is invalid.
     pub fn affected_nodes(&self, affected: &AffectedSet) -> Result<BTreeMap<String, AffectedNode>, Problems> {
         let mut nodes: BTreeMap<String, AffectedNode> = BTreeMap::new();
         let keys: BTreeSet<&str> = affected.affected.iter().map(|stack| stack.key.as_str()).collect();

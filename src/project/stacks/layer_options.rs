@@ -9,9 +9,6 @@ use suil_terraform::layer::{
 };
 
 /// Reads the variables `STACKS_*`.
-///
-/// # Errors
-/// One of them is invalid.
 pub fn read(outside: bool) -> Result<TreeOptions, Problems> {
     let default = TreeOptions::default();
     let folder = |name: &str, default: PathBuf| settings::read_variable(name).map_or(default, PathBuf::from);
@@ -56,9 +53,6 @@ pub fn choose_tool(options: TreeOptions, root: &Path) -> Result<TreeOptions, Pro
 
 /// The current folder. If a render has replaced the output folder in which the shell is, that folder no longer exists;
 /// then the shell's own name for it is used.
-///
-/// # Errors
-/// The folder does not exist.
 pub fn find_current_folder() -> Result<PathBuf, Problems> {
     match std::env::current_dir() {
         Ok(here) => Ok(here),

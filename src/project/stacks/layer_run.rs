@@ -9,9 +9,6 @@ use suil_terraform::graph;
 use suil_terraform::layer::{LayerSettings, LayerSettingsReader, RenderContext, TreeOptions};
 
 /// A run for the tree at `root`, with its program, the private keys, and the host data around it.
-///
-/// # Errors
-/// A setting of the tree or of the workspace is invalid.
 pub fn begin(context: &CliContext, root: &Path, options: TreeOptions, mask: &Mask) -> Result<RenderContext, Problems> {
     let options = layer_options::choose_tool(options, root)?;
     let mut render_context =
@@ -40,9 +37,6 @@ fn mask_secret_inputs(inputs: &CommandInputs, mask: &Mask) {
 
 /// The same for commands after which the user runs Terraform in the folder: the states are those of the workspace that
 /// the user exported.
-///
-/// # Errors
-/// As [`begin`].
 pub fn begin_for_user(
     context: &CliContext,
     root: &Path,

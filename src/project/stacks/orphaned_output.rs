@@ -8,9 +8,6 @@ use suil_terraform::layer::{self, TreeOptions};
 
 /// The folders in `bare` that were layers in the history. They contain nothing but an output folder, and are relative
 /// to `root`.
-///
-/// # Errors
-/// `git` is not installed.
 pub fn find_deleted_layers(root: &Path, bare: &[String]) -> Result<HashSet<String>, Problem> {
     if bare.is_empty() {
         return Ok(HashSet::new());
@@ -26,9 +23,6 @@ pub fn find_deleted_layers(root: &Path, bare: &[String]) -> Result<HashSet<Strin
 }
 
 /// The folders without deleted layers.
-///
-/// # Errors
-/// As [`find_deleted_layers`].
 pub fn exclude_deleted_layers(
     root: &Path,
     folders: Vec<PathBuf>,

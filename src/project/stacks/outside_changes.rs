@@ -31,9 +31,6 @@ impl OutsidePaths {
     }
 
     /// The changes at these paths since the merge base of `base` and HEAD.
-    ///
-    /// # Errors
-    /// Git cannot compare.
     pub fn compare(&self, root: &Path, base: &str) -> Result<Vec<GitChange>, Problem> {
         let paths: Vec<&str> = self.paths.iter().map(String::as_str).collect();
         let changes = GitRepository::containing(root).changes_from_top(base, &paths)?;

@@ -49,9 +49,6 @@ pub struct StackContext {
 
 impl StackContext {
     /// Finds the tree, scans it, opens the store, and listens for Ctrl-C.
-    ///
-    /// # Errors
-    /// The tree cannot be scanned, the store cannot be opened, or a setting is invalid.
     pub fn new(place: &StackTreeArgs, context: &CliContext) -> Result<StackContext, Problems> {
         StackContext::from_tree(stack_tree::open(place, None, context)?.0, None, context)
     }
@@ -110,9 +107,6 @@ impl StackContext {
     }
 
     /// The context for a command that has a mask and listens for Ctrl-C already.
-    ///
-    /// # Errors
-    /// The store cannot be opened, or a setting is invalid.
     pub fn within_run(
         tree: StackTree,
         mask: Mask,
@@ -132,9 +126,6 @@ impl StackContext {
     }
 
     /// Calls `command`, and once more if its plans have shown that its stacks need another order.
-    ///
-    /// # Errors
-    /// `command` has failed.
     pub fn run_in_order<T>(mut self, command: impl Fn(&StackContext) -> Result<T, Problems>) -> Result<T, Problems> {
         let result = command(&self);
         if !self.has_wrong_order.load(Ordering::Relaxed) {
@@ -155,9 +146,6 @@ impl StackContext {
     }
 
     /// Calls `work` with a Terraform session for a stack, outside a run.
-    ///
-    /// # Errors
-    /// `work` has failed.
     pub fn with_session<T>(
         &self,
         stack: &TerraformStack,
@@ -182,9 +170,6 @@ impl StackContext {
     }
 
     /// The set with these stacks.
-    ///
-    /// # Errors
-    /// As [`StackContext::select_stacks`].
     pub fn select_by_key(&self, keys: Vec<String>, backwards: bool) -> Result<OrderedStacks, Problems> {
         OrderedStacks::new(
             &self.environment,
@@ -244,9 +229,6 @@ impl StackContext {
     }
 
     /// Restores the removed stacks `keys` of a run that destroys them. `left` are those that are not destroyed yet.
-    ///
-    /// # Errors
-    /// As [`StackContext::restore_removed`].
     pub fn restore_for_resume(&self, keys: &[String], left: &[String]) -> Result<RestoredStacks, Problems> {
         let mut known = self.store.known_stacks(&self.environment.repo)?;
         known.retain(|seen| left.contains(&seen.key));
@@ -262,9 +244,6 @@ impl StackContext {
     }
 
     /// The set with these stacks, some of which were removed and restored.
-    ///
-    /// # Errors
-    /// As [`StackContext::select_stacks`].
     pub fn select_with_restored(
         &self,
         restored: &RestoredStacks,

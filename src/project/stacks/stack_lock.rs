@@ -32,9 +32,6 @@ impl Drop for StackLock {
 }
 
 /// Releases the locks of such commands that were killed.
-///
-/// # Errors
-/// The store cannot be read or written.
 pub fn release_abandoned_locks(store: &dyn Store) -> Result<(), Problem> {
     for lock in store.locks()?.into_iter().filter(|lock| lock.liveness() == ProcessLiveness::Gone) {
         if store.run(&lock.run)?.is_none() {

@@ -165,9 +165,6 @@ impl StackContext {
     }
 
     /// The stacks that are not as the tree says, among those that `is_meant` accepts and the selection does not leave out.
-    ///
-    /// # Errors
-    /// The store, git or a file cannot be read.
     pub fn list_left_behind(
         &self,
         choice: &StackSelection,

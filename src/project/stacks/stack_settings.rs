@@ -30,9 +30,6 @@ pub fn find_plan_folder(root: &Path) -> PathBuf {
 }
 
 /// The settings for the stacks of the tree at `root`. Secrets are added to `mask`.
-///
-/// # Errors
-/// A setting is invalid.
 pub fn read_stack_environment(
     root: &Path,
     graph: &Graph,

@@ -199,9 +199,6 @@ pub fn resolve_stack_key(root: &Path, graph: &Graph, word: &str) -> String {
 impl StackTree {
     /// The holders of the locks of this tree's stacks, by key; empty without a store. If this user cannot read the
     /// store, prints a warning.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn lock_holders(&self, context: &CliContext) -> Result<HashMap<String, graph::StackLockHolder>, Problems> {
         let place = StackTreeArgs { repo_root: Some(self.root.clone()), repo: Some(self.graph.repo.clone()) };
         let store_view = match super::tree_root::try_open_existing_store(&place, context)? {

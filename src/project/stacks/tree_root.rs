@@ -70,9 +70,6 @@ fn prefer_infra_folder(folder: PathBuf, layers: &TreeOptions) -> PathBuf {
 }
 
 /// Opens the store of the tree at `root`, or the one in SUIL_STORE.
-///
-/// # Errors
-/// A setting is invalid, or the store cannot be opened.
 pub fn open_store(root: &Path, context: &CliContext) -> Result<Arc<dyn Store>, Problems> {
     let settings = read_settings(context)?;
     Ok(store::open(settings.store.as_ref(), root)?)
@@ -94,18 +91,12 @@ impl StoreView {
 
 /// Opens the store for a command that only reads; `None` if there is no store yet. A store in SUIL_STORE may contain
 /// rows of other repositories.
-///
-/// # Errors
-/// As [`find_root`] and [`open_store`].
 pub fn open_existing_store(place: &StackTreeArgs, context: &CliContext) -> Result<Option<StoreView>, Problems> {
     try_open_existing_store(place, context)?.map_err(Problems::from)
 }
 
 /// The same for a command that also works without the store. If this user cannot read the store, that is a separate
 /// problem.
-///
-/// # Errors
-/// As [`open_existing_store`].
 pub fn try_open_existing_store(
     place: &StackTreeArgs,
     context: &CliContext,

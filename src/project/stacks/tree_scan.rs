@@ -48,8 +48,6 @@ impl From<Option<GitCache>> for PreviousListing {
 }
 
 impl TreeScan<'_> {
-    /// # Errors
-    /// A folder cannot be listed, git cannot compare, or the list of changes cannot be read.
     pub fn run(&self) -> Result<TreeState, Problems> {
         let by_git = self.git_comparison();
         let mut git_cache = GitCache::read(self.root, self.options);

@@ -213,9 +213,6 @@ pub fn create_missing_keys<'a>(
 }
 
 /// Creates the key of a new workspace if it has recipients. Returns its path.
-///
-/// # Errors
-/// The file cannot be created.
 pub fn create_in(root: &Path, settings: &Settings) -> Result<Option<String>, Problem> {
     match settings.recipients(None) {
         Ok(recipients) => create_file(&root.join(format_path(None)), &recipients).map(|()| Some(format_path(None))),
@@ -224,9 +221,6 @@ pub fn create_in(root: &Path, settings: &Settings) -> Result<Option<String>, Pro
 }
 
 /// Writes a new key, unless the file exists.
-///
-/// # Errors
-/// The file exists, or cannot be created.
 fn create_file(path: &Path, recipients: &Recipients) -> Result<(), Problem> {
     let text = format_file(&DigestKey::random(), recipients)?;
     file::create_new(path, text.as_bytes(), 0o644).map_err(|error| Problem::io("write", path, &error))

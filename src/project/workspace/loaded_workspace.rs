@@ -30,9 +30,6 @@ impl CliContext {
     }
 
     /// Opens the workspace as if no key were set, so that no secret is decrypted.
-    ///
-    /// # Errors
-    /// As [`CliContext::load_workspace`].
     pub fn load_workspace_without_keys(&self) -> Result<LoadedWorkspace, Problems> {
         self.load_with_vault(|_, mask| Ok(Vault::new(None, mask.clone())))
     }

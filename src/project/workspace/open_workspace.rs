@@ -29,9 +29,6 @@ impl CliContext {
     }
 
     /// Opens the workspace. If none is named or found, opens one that only has the stock modules.
-    ///
-    /// # Errors
-    /// The named workspace does not exist, or its inventory cannot be read.
     pub fn open_workspace_or_stock(&self) -> Result<Workspace, Problems> {
         match self.workspace.is_none() && self.find_workspace_root().is_err() {
             true => Workspace::open_empty(),

@@ -16,9 +16,6 @@ pub fn format_timestamp(at: DateTime<Utc>) -> String {
 }
 
 /// Writes a [`format_timestamp`], or nothing for a missing time. For `serialize_with` of serde.
-///
-/// # Errors
-/// The serializer fails.
 pub fn serialize_timestamp<S: Serializer>(
     at: &(impl Into<Option<DateTime<Utc>>> + Copy),
     serializer: S,

@@ -76,9 +76,6 @@ fn to_text(bytes: Vec<u8>) -> std::io::Result<String> {
 }
 
 /// Creates a folder of mode 0700 in `parent`, with a random name after `prefix`. It is removed when it is dropped.
-///
-/// # Errors
-/// `parent` does not exist or cannot be written.
 #[allow(clippy::disallowed_methods, reason = "all temporary folders are made here")]
 pub fn create_temporary_folder(parent: &Path, prefix: &str) -> std::io::Result<TempDir> {
     tempfile::Builder::new().prefix(prefix).permissions(fs::Permissions::from_mode(0o700)).tempdir_in(parent)
@@ -92,9 +89,6 @@ pub fn write(path: &Path, bytes: &[u8], mode: u32) -> Result<(), Problem> {
 }
 
 /// Adds lines to the end of a file, which keeps its mode and may be a symlink. `mode` is that of a new file.
-///
-/// # Errors
-/// The file cannot be read or written.
 pub fn append_lines(path: &Path, lines: &[&str], mode: u32) -> Result<(), Problem> {
     let path = path.canonicalize().unwrap_or_else(|_| path.to_owned());
     let (mut bytes, mode) = match path.metadata() {
@@ -109,9 +103,6 @@ pub fn append_lines(path: &Path, lines: &[&str], mode: u32) -> Result<(), Proble
 }
 
 /// Creates a new file and flushes it. An existing file is not changed.
-///
-/// # Errors
-/// The file exists, or cannot be created.
 pub fn create_new(path: &Path, bytes: &[u8], mode: u32) -> std::io::Result<()> {
     let mut aside = tempfile::Builder::new()
         .prefix(".suil-")
@@ -172,9 +163,6 @@ pub fn ensure_private_folder(path: &Path) -> Result<(), Problem> {
 }
 
 /// Creates `path` and its parents for their owner alone. Existing folders stay as they are.
-///
-/// # Errors
-/// It cannot be made.
 pub fn create_private_folder(path: &Path) -> Result<(), Problem> {
     let made = fs::DirBuilder::new().recursive(true).mode(0o700).create(path);
     made.map_err(|e| Problem::io("make folder", path, &e))?;
@@ -188,9 +176,6 @@ fn ignore_enclosing_suil_folder(path: &Path) -> Result<(), Problem> {
 }
 
 /// Creates suil's own folder `.suil` below `root`, for its owner alone, and makes git ignore it.
-///
-/// # Errors
-/// It cannot be made.
 pub fn create_suil_folder(root: &Path) -> Result<std::path::PathBuf, Problem> {
     let folder = root.join(".suil");
     if folder.is_symlink() {

@@ -39,16 +39,11 @@ impl ScanTime {
 pub struct DirHandle(OwnedFd);
 
 impl DirHandle {
-    /// # Errors
-    /// The folder does not exist, or cannot be read.
     pub fn open(path: &Path) -> io::Result<DirHandle> {
         Ok(DirHandle(open(path, OFlags::RDONLY | OFlags::DIRECTORY | OFlags::CLOEXEC, Mode::empty())?))
     }
 
     /// The stamp of a path below the folder, and whether it is a folder. An empty path is the folder itself.
-    ///
-    /// # Errors
-    /// The path does not exist, or it cannot be reached.
     pub fn stamp(&self, path: &str, follow: bool) -> io::Result<(FileStamp, bool)> {
         let flags = if follow { AtFlags::empty() } else { AtFlags::SYMLINK_NOFOLLOW };
         let stat = statat(&self.0, if path.is_empty() { "." } else { path }, flags)?;

@@ -21,9 +21,6 @@ use std::path::PathBuf;
 /// The files of one workspace. Links are followed.
 pub trait FileTree: Send + Sync + Debug {
     /// The content of a file.
-    ///
-    /// # Errors
-    /// The file does not exist, or it cannot be read.
     fn read(&self, path: &str) -> io::Result<Vec<u8>>;
 
     /// The names in a folder, sorted by bytes, and whether each is a folder. Names that are not UTF-8 are left out: no

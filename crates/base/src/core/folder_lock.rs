@@ -8,9 +8,6 @@ use std::path::{Path, PathBuf};
 use tempfile::TempDir;
 
 /// Creates a new folder in `all` for its owner alone, and locks it.
-///
-/// # Errors
-/// It cannot be made.
 pub fn create_locked_folder(all: &Path) -> io::Result<(TempDir, FileLock)> {
     let _whole = lock_parent_folder(all)?;
     let folder = super::file::create_temporary_folder(all, "")?;
@@ -19,9 +16,6 @@ pub fn create_locked_folder(all: &Path) -> io::Result<(TempDir, FileLock)> {
 }
 
 /// Locks the folders in `all` that no process has locked.
-///
-/// # Errors
-/// They cannot be listed.
 pub fn lock_abandoned_folders(all: &Path) -> io::Result<Vec<(PathBuf, FileLock)>> {
     let _whole = lock_parent_folder(all)?;
     let folders = fs::read_dir(all)?.flatten().filter(|entry| entry.file_type().is_ok_and(|kind| kind.is_dir()));

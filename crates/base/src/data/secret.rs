@@ -145,9 +145,6 @@ pub enum DecryptFailure {
 }
 
 /// Encrypts `plaintext` for every recipient.
-///
-/// # Errors
-/// The text is empty: most empty secrets come from a pipe that failed.
 pub fn encrypt(plaintext: &[u8], recipients: &Recipients) -> Result<Ciphertext, Problem> {
     if plaintext.is_empty() {
         return Err(Problem::new("nothing to encrypt: the secret is empty"));
@@ -167,9 +164,6 @@ pub fn encrypt(plaintext: &[u8], recipients: &Recipients) -> Result<Ciphertext, 
 }
 
 /// Opens a ciphertext with the first identity that fits.
-///
-/// # Errors
-/// No identity fits, or the ciphertext is damaged.
 pub fn decrypt(cipher: &Ciphertext, keys: &SecretKeys) -> Result<Plaintext, DecryptFailure> {
     let sealed = STANDARD.decode(&cipher.base64).map_err(|_| DecryptFailure::Damaged)?;
     let decryptor = age::Decryptor::new(&*sealed).map_err(|_| DecryptFailure::Damaged)?;
@@ -184,9 +178,6 @@ pub fn decrypt(cipher: &Ciphertext, keys: &SecretKeys) -> Result<Plaintext, Decr
 }
 
 /// The public halves of those keys that open a ciphertext.
-///
-/// # Errors
-/// It is damaged.
 pub fn list_matching_keys(cipher: &Ciphertext, keys: &SecretKeys) -> Result<Vec<String>, DecryptFailure> {
     let mut readers = Vec::new();
     for (name, key) in keys.single_keys() {

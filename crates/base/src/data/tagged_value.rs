@@ -196,9 +196,6 @@ impl TaggedValue {
     }
 
     /// The value merged over nothing, with all tags applied. `None` if a `!delete` leaves nothing.
-    ///
-    /// # Errors
-    /// As for [`merge_layer()`].
     pub fn resolve_tags(&self) -> Result<Option<YamlValue>> {
         merge_layer(None, self)
     }

@@ -19,9 +19,6 @@ pub struct TraceStep {
 }
 
 /// Follows the key `path` through `layers`, lowest first. A segment that is a number reaches into a list.
-///
-/// # Errors
-/// As for [`merge_layer()`].
 pub fn trace_key<'a>(layers: impl IntoIterator<Item = &'a TaggedValue>, path: &[&str]) -> Result<Vec<TraceStep>> {
     let mut steps = Vec::new();
     let mut value = None;

@@ -49,9 +49,6 @@ pub fn load_data_file(path: &Path, bytes: &[u8]) -> Result<Option<TaggedValue>> 
 }
 
 /// Loads a file whose outermost value may have any type.
-///
-/// # Errors
-/// As for [`load_data_file`].
 pub fn load_any_value(path: &Path, bytes: &[u8]) -> Result<Option<TaggedValue>> {
     let (file, text) = decode_file(path, bytes)?;
     let masked = secret_marker::mask_markers(&text);
@@ -76,9 +73,6 @@ pub fn find_secrets(path: &Path, bytes: &[u8]) -> Result<Vec<SecretSpan>> {
 
 /// Finds the secrets of a decrypted view, those in plain text as well. Problems never quote its lines, since the text
 /// is not kept.
-///
-/// # Errors
-/// As for [`load_data_file`].
 pub fn find_view_secrets(path: &Path, text: &str) -> Result<Vec<SecretSpan>> {
     check_size(path, text.len())?;
     let file = FileId::new(path, "");

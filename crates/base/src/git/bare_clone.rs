@@ -67,9 +67,6 @@ pub struct BareClone {
 impl BareClone {
     /// Opens the clone of `address` in `folder`, and creates it if it does not exist. `authorization` is the value of
     /// the header `Authorization` for requests to the server.
-    ///
-    /// # Errors
-    /// The folder cannot be written, or `git` is not installed.
     pub fn open(folder: &Path, address: &str, authorization: Option<&str>) -> Result<BareClone, Problem> {
         file::ensure_private_folder(folder)?;
         let folder = folder.canonicalize().map_err(|e| Problem::io("open", folder, &e))?;
@@ -173,9 +170,6 @@ impl BareClone {
     }
 
     /// The paths whose content differs between two commits. A rename gives two paths.
-    ///
-    /// # Errors
-    /// A commit is missing.
     pub fn changed_paths(&self, from: &str, to: &str) -> Result<Vec<String>, Problem> {
         let compare = ["diff-tree", "-r", "-z", "--no-renames", "--name-only", from, to, "--"];
         let listed = to_text(self.git(&compare, "cannot compare two commits")?);
@@ -193,9 +187,6 @@ impl BareClone {
     }
 
     /// The content of a file in a commit; `None` if the commit has no such file.
-    ///
-    /// # Errors
-    /// It cannot be downloaded.
     pub fn read_file(&self, commit: &str, path: &str) -> Result<Option<Vec<u8>>, Problem> {
         let listed = self.git(&["ls-tree", "-z", "--full-tree", commit, "--", path], "cannot list a commit")?;
         if !to_text(listed).split_once('\t').is_some_and(|(head, _)| head.contains(" blob ")) {
@@ -210,9 +201,6 @@ impl BareClone {
     }
 
     /// Writes the files of a commit into a folder, without any filter.
-    ///
-    /// # Errors
-    /// The commit is missing, or a file cannot be written.
     pub fn export(&self, commit: &str, folder: &Path) -> Result<(), Problem> {
         let index = folder.with_extension("index");
         file::create_private_folder(folder)?;

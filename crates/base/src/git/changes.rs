@@ -80,9 +80,6 @@ impl GitRepository {
     }
 
     /// Reads the refs; `None` if there is no repository.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn refs(&self) -> Result<Option<GitRefs>, Problem> {
         let words = match self.run_git(&["show-ref", "--head", "HEAD", "main", "master"])? {
             Ok(bytes) => to_text(bytes),
@@ -98,9 +95,6 @@ impl GitRepository {
     }
 
     /// True if `newer` contains all commits of `older`, and more.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn is_ancestor(&self, older: &str, newer: &str) -> Result<bool, Problem> {
         Ok(older != newer && self.run_git(&["merge-base", "--is-ancestor", older, newer])?.is_ok())
     }
@@ -206,9 +200,6 @@ impl GitRepository {
     }
 
     /// The files among `untracked` that git does not ignore.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn unignored<'a>(&self, untracked: impl Iterator<Item = &'a str>) -> Result<Vec<GitChange>, Problem> {
         let new: BTreeSet<&str> = untracked.collect();
         if new.is_empty() {
@@ -220,9 +211,6 @@ impl GitRepository {
     }
 
     /// Reads the list of tracked files.
-    ///
-    /// # Errors
-    /// Git cannot read its index.
     pub fn tracked(&self) -> Result<GitIndex, Problem> {
         let listed = self.run_git(&["ls-files", "--stage", "-z"])?;
         let listed = listed.map_err(|words| git_problem("git cannot list the tracked files", &words))?;
@@ -230,9 +218,6 @@ impl GitRepository {
     }
 
     /// Returns the paths that git ignores.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn ignored(&self, paths: &BTreeSet<&str>) -> Result<HashSet<String>, Problem> {
         let failed = |e: std::io::Error| Problem::new(format!("git cannot list the ignored files: {e}"));
         let mut command = self.command(&["check-ignore", "-z", "--stdin"]);

@@ -12,9 +12,6 @@ const WHOLE_HISTORY: [&str; 3] = ["--full-history", "-m", "--date-order"];
 
 impl GitRepository {
     /// The last commit that contains `path`: the one that is checked out, or the one before `path` was removed.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn last_commit_with(&self, path: &str) -> Result<Option<String>, Problem> {
         let Some(head) = self.refs()?.and_then(|refs| refs.head) else { return Ok(None) };
         if self.has_path(&head, path)? {
@@ -39,18 +36,12 @@ impl GitRepository {
 
     /// The commits right before the last `count` changes of any of `paths` in the history of `commit`, the newest
     /// first.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn before_changes(&self, commit: &str, paths: &[String], count: usize) -> Result<Vec<String>, Problem> {
         let paths: Vec<&str> = paths.iter().map(String::as_str).collect();
         self.log(&[&format!("-{count}"), "--format=%P"], commit, &paths)
     }
 
     /// The commits right before the last `count` ones that have deleted a file, the newest first.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn before_deletions(&self, count: usize) -> Result<Vec<String>, Problem> {
         self.log(
             &[&format!("-{count}"), "--no-merges", "--no-renames", "--diff-filter=D", "--format=%P"],
@@ -60,9 +51,6 @@ impl GitRepository {
     }
 
     /// The diffs of the files that match `patterns`, in `commit` and its history, if a changed line matches the regular expression.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn show_edits_with(&self, commit: &str, expression: &str, patterns: &[String]) -> Result<String, Problem> {
         let search = format!("-G{expression}");
         let mut command =
@@ -72,17 +60,11 @@ impl GitRepository {
     }
 
     /// True if `older` is `commit` or one of its ancestors.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn contains_commit(&self, commit: &str, older: &str) -> Result<bool, Problem> {
         Ok(older == commit || self.run_git(&["merge-base", "--is-ancestor", older, commit])?.is_ok())
     }
 
     /// The commits of local and remote branches that are descendants of `commit`, each with the name of its branch.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn newer_branch_commits(&self, commit: &str) -> Result<Vec<(String, String)>, Problem> {
         let format = "--format=%(objectname) %(refname:short)";
         let listed = self.run_git(&["for-each-ref", "--contains", commit, format, "refs/heads", "refs/remotes"])?;
@@ -129,9 +111,6 @@ impl GitRepository {
     }
 
     /// True if the commit contains `path`.
-    ///
-    /// # Errors
-    /// `git` is not installed.
     pub fn has_path(&self, commit: &str, path: &str) -> Result<bool, Problem> {
         Ok(self.read_entry(commit, path)?.is_some())
     }

@@ -6,9 +6,6 @@ use ureq::middleware::MiddlewareNext;
 use ureq::{Body, Error, SendBody};
 
 /// The middleware that logs each request of an agent.
-///
-/// # Errors
-/// The request fails.
 pub fn log_request(request: Request<SendBody>, next: MiddlewareNext) -> Result<Response<Body>, Error> {
     let step = LoggedStep::start(format_args!("{} {}", request.method(), format_public_address(request.uri())));
     next.handle(request).inspect(|response| step.finish(response.status()))

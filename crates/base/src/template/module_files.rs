@@ -44,9 +44,6 @@ impl LoadScope {
 pub type ModuleFinder = Arc<dyn Fn(LoadScope, &str) -> Option<Arc<dyn ModuleFiles>> + Send + Sync>;
 
 /// The modules that the code of a module names in `load("@modules//…")`.
-///
-/// # Errors
-/// A file cannot be read.
 pub fn list_loaded_modules(files: &dyn ModuleFiles) -> Result<BTreeSet<String>, Problem> {
     let mut names = BTreeSet::new();
     for path in files.walk("code")?.iter().filter(|path| path.ends_with(".star")) {

@@ -118,9 +118,6 @@ impl ModuleTemplates {
     }
 
     /// Renders `name` in suil's dialect, with every null as a value.
-    ///
-    /// # Errors
-    /// As [`ModuleTemplates::render_request`].
     pub fn render(&self, name: &str, vars: &PlainValue) -> Result<String, Problem> {
         let request = RenderRequest { name, vars, dialect: TemplateDialect::Suil, unset: BTreeSet::new() };
         self.render_request(&request).map(|rendered| rendered.text)

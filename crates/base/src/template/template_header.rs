@@ -27,9 +27,6 @@ pub fn find_header(text: &str) -> Option<&str> {
 }
 
 /// Returns `usual` with the options of the header of `file`.
-///
-/// # Errors
-/// An option is unknown, or its value is invalid.
 pub fn read_header(file: FileId, usual: &SyntaxConfig) -> Result<SyntaxConfig, Problem> {
     let text = file.text();
     let header = find_header(&text).unwrap_or(START).trim_end();

@@ -35,9 +35,6 @@ pub fn to_ref_part(stack: &str) -> String {
 }
 
 /// Copies the locks of all pull requests into the store of this job.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn load_locks(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     let api = server.api(repo);
     let mut commits: BTreeMap<String, BTreeSet<String>> = BTreeMap::new();
@@ -131,9 +128,6 @@ fn create_refs(
 }
 
 /// Deletes the refs of these stacks.
-///
-/// # Errors
-/// GitHub failed.
 pub fn release_locks(server: &GithubServer, repo: &Repository, stacks: &[String]) -> Result<(), WorkError> {
     let api = server.api(repo);
     Ok(stacks.iter().try_for_each(|stack| api.delete_ref(&to_ref_name(stack)))?)

@@ -236,9 +236,6 @@ fn is_running(
 }
 
 /// Stores the runs of the pull request for later jobs.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn save_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, number: i64) -> Result<(), WorkError> {
     let Some(row) = pull_rows::find_pull(&server.database, repo.id, number)? else { return Ok(()) };
     let api = server.api(repo);
@@ -324,9 +321,6 @@ pub fn save_pull(server: &GithubServer, job: &JobBackend, repo: &Repository, num
 }
 
 /// True if this job has begun the run.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn is_own_run(server: &GithubServer, run: &str) -> Result<bool, Problem> {
     Ok(server.database.value(&format!("{WORKFLOW}{run}"))?.is_none())
 }

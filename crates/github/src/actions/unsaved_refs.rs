@@ -12,9 +12,6 @@ use suil_base::core::Problem;
 const FOLDER: &str = "suil/unsaved/";
 
 /// Copies all records into the store of this job.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn load_unsaved(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     let api = server.api(repo);
     for (_, commit) in api.refs(FOLDER)? {
@@ -26,9 +23,6 @@ pub fn load_unsaved(server: &GithubServer, repo: &Repository) -> Result<(), Work
 }
 
 /// Writes or deletes the ref of a stack.
-///
-/// # Errors
-/// GitHub failed.
 pub fn put_unsaved(
     server: &GithubServer,
     repo: &Repository,

@@ -231,18 +231,12 @@ impl GithubClient {
     }
 
     /// A call in the name of the App itself.
-    ///
-    /// # Errors
-    /// The request failed.
     pub fn call_as_app(&self, method: Method, path: &str, body: Option<&Value>) -> Result<Value, GithubError> {
         let send = || self.send(&method, path, body, Some(&self.create_app_token()?));
         self.call_repeatedly(&method, send).map(|read| read.value)
     }
 
     /// One page of a list for the App, and the path of the next one.
-    ///
-    /// # Errors
-    /// The request failed.
     pub fn list_as_app(&self, path: &str) -> Result<(Vec<Value>, Option<String>), GithubError> {
         let send = || self.send(&Method::GET, path, None, Some(&self.create_app_token()?));
         let JsonResponse { value, next } = self.call_repeatedly(&Method::GET, send)?;
@@ -254,18 +248,12 @@ impl GithubClient {
     }
 
     /// A call in the name of a user.
-    ///
-    /// # Errors
-    /// The request failed.
     pub fn call_as_user(&self, token: &str, path: &str) -> Result<Value, GithubError> {
         let send = || self.send(&Method::GET, path, None, Some(token));
         self.call_repeatedly(&Method::GET, send).map(|read| read.value)
     }
 
     /// A call in the name of an installation.
-    ///
-    /// # Errors
-    /// The request failed.
     pub fn call(
         &self,
         installation: i64,
@@ -277,9 +265,6 @@ impl GithubClient {
     }
 
     /// All pages of a list. `key` is the key of the list in the response; empty if the response is the list.
-    ///
-    /// # Errors
-    /// A request failed.
     pub fn list(&self, installation: i64, path: &str, key: &str) -> Result<Vec<Value>, GithubError> {
         let separator = if path.contains('?') { '&' } else { '?' };
         self.list_pages(installation, format!("{path}{separator}per_page=100"), key)

@@ -94,9 +94,6 @@ pub enum StorePlace {
 }
 
 /// Opens the database of the server.
-///
-/// # Errors
-/// It cannot be reached or created.
 pub fn open_store_database(place: &StorePlace) -> Result<Arc<dyn SqlDatabase>, Problem> {
     store::open_database(&match place {
         StorePlace::File(path) => DatabaseLocation::File(path),

@@ -18,8 +18,6 @@ impl Default for BlockingPool {
 }
 
 impl BlockingPool {
-    /// # Errors
-    /// The errors of `work`, or it panicked.
     pub async fn run<T: Send + 'static>(
         self,
         work: impl FnOnce() -> Result<T, ApiError> + Send + 'static,

@@ -8,9 +8,6 @@ use suil_terraform::graph::Graph;
 
 impl ChangeResolver<'_> {
     /// The stacks that the applies among `runs` may have changed. One that the commit `head` has moved has its new key.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn list_applied_at(&self, head: &str, runs: &[LoadedRun]) -> Result<Vec<String>, WorkError> {
         let mut keys = BTreeSet::new();
         for run in runs {

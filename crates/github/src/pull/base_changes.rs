@@ -12,9 +12,6 @@ use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FIL
 
 impl ChangeResolver<'_> {
     /// The affected stacks that the base branch has changed since the merge base, or since the merge.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn find_outdated_stacks(&self, pull: &PullRequest, change: &ResolvedChange) -> Result<Vec<String>, WorkError> {
         let base = self.clone.commit(&branch_ref(&pull.base.branch))?;
         let since = match pull.merge_commit_sha.clone().filter(|_| pull.merged) {
@@ -25,9 +22,6 @@ impl ChangeResolver<'_> {
     }
 
     /// The stacks of `change` whose files or settings differ between two commits, or that the later one no longer has.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn list_changed_between(
         &self,
         earlier: &str,

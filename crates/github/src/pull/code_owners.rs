@@ -19,9 +19,6 @@ struct OwnerRule {
 
 impl CodeOwners {
     /// Reads the file of a commit; `None` if there is no such file.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn read(clone: &BareClone, commit: &str) -> Result<Option<CodeOwners>, Problem> {
         for place in PLACES {
             if let Some(bytes) = clone.read_file(commit, place)? {

@@ -56,9 +56,6 @@ impl HostChanges {
 }
 
 /// Compares the nodes of two commits; `None` if the repository has no workspace, or if nothing in it changed.
-///
-/// # Errors
-/// Git failed, or the child process did not start.
 pub fn compare_hosts(
     clone: &BareClone,
     from: &str,

@@ -10,9 +10,6 @@ use std::collections::BTreeSet;
 use suil_terraform::graph::StackRunPolicy;
 
 /// A note for the comment if there are such environments.
-///
-/// # Errors
-/// GitHub failed.
 pub fn describe_open_environments(
     server: &GithubServer,
     repo: &Repository,

@@ -32,8 +32,6 @@ pub fn counts_for_head(run: &StackRunRow, head: &str) -> bool {
 }
 
 impl LoadedRun {
-    /// # Errors
-    /// The store cannot be read.
     pub fn load(store: &dyn Store, database: &ServerDatabase, run: StackRunRow) -> Result<LoadedRun, Problem> {
         Ok(LoadedRun {
             stacks: store.stacks(&run.id)?,

@@ -57,9 +57,6 @@ impl ChangeResolver<'_> {
 
     /// Changes the stacks of the commit `head` to those of its merge commit. The base branch may have removed a stack,
     /// or added one that uses a changed file.
-    ///
-    /// # Errors
-    /// Git failed.
     pub fn follow_merge(&self, change: &mut ResolvedChange, head: &str, merge: &str) -> Result<(), WorkError> {
         let parent = self.clone.commit(&format!("{merge}^1")).ok();
         let Some(parent) = parent.filter(|parent| *parent != change.merge_base && change.failure.is_none()) else {
@@ -87,9 +84,6 @@ impl ChangeResolver<'_> {
 
     /// Sets what the default branch decides, as it is now: the mode, whether a pull request into `base` may be applied,
     /// and the environments.
-    ///
-    /// # Errors
-    /// As [`ChangeResolver::default_graph`].
     pub fn read_rules(&self, change: &mut ResolvedChange, base: &str) -> Result<(), WorkError> {
         if change.failure.is_some() {
             return Ok(());

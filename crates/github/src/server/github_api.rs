@@ -18,8 +18,6 @@ impl GithubApi {
         GithubApi { server, issuer_keys: IssuerKeys::default(), pool }
     }
 
-    /// # Errors
-    /// As [`BlockingPool::run`].
     pub async fn run_blocking<T: Send + 'static>(
         self: Arc<GithubApi>,
         work: impl FnOnce(&GithubApi) -> Result<T, ApiError> + Send + 'static,

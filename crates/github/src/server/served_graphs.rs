@@ -12,9 +12,6 @@ use suil_base::core::{Problem, Problems};
 use suil_terraform::graph::Graph;
 
 /// The repositories that a caller may see, by name.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_visible(server: &GithubServer, visible: &VisibleRepos) -> Result<Vec<Repository>, Problem> {
     let mut repos = repositories::list_repositories(&server.database)?;
     repos.retain(|repo| repo.is_active && visible.contains(&repo.name));
@@ -36,9 +33,6 @@ pub fn find_visible(server: &GithubServer, visible: &VisibleRepos, name: Option<
 }
 
 /// The graph of the default branch, or of a revision.
-///
-/// # Errors
-/// The revision is unknown, or its configuration is invalid.
 pub fn read_graph(server: &GithubServer, repo: &Repository, revision: Option<&str>) -> Result<Arc<Graph>, Problems> {
     let read = || {
         let clone = server.open_clone(repo)?;

@@ -21,8 +21,6 @@ pub struct ServerThreads {
 }
 
 impl ServerThreads {
-    /// # Errors
-    /// The store cannot be written.
     pub fn start(server: &Arc<GithubServer>) -> Result<ServerThreads, Problem> {
         let is_over = Arc::default();
         let lease = workers::start_lease(server, &is_over)?;

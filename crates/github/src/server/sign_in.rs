@@ -139,9 +139,6 @@ fn list_repos(server: &GithubServer, token: &str) -> Result<Vec<String>, WorkErr
 }
 
 /// The user of a session. Their repositories are listed again after a few minutes.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_user(server: &GithubServer, id: &str) -> Result<Option<SessionUser>, Problem> {
     let found = login_rows::find_session(&server.database, id)?;
     let now = clock::now();

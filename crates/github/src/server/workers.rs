@@ -25,9 +25,6 @@ pub fn start_workers(server: &Arc<GithubServer>) -> Vec<JoinHandle<()>> {
 }
 
 /// Starts the thread that shows other processes that this one is alive, until `is_over`.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn start_lease(server: &Arc<GithubServer>, is_over: &Arc<AtomicBool>) -> Result<JoinHandle<()>, Problem> {
     server.queue.renew_lease()?;
     let (server, is_over) = (server.clone(), is_over.clone());

@@ -103,9 +103,6 @@ impl CloneCache {
     }
 
     /// The graph of a commit. `config` replaces its `stackorder.yaml`.
-    ///
-    /// # Errors
-    /// The commit is missing, or its configuration is invalid.
     pub fn graph(
         &self,
         clone: &BareClone,
@@ -158,9 +155,6 @@ impl GithubServer {
 
     /// The clone of a repository, with the default branch as any process has fetched it last. Each process has its own
     /// clones, and they may be deleted at any time.
-    ///
-    /// # Errors
-    /// As [`GithubServer::fetch_clone`].
     pub fn open_clone(&self, repo: &Repository) -> Result<BareClone, WorkError> {
         let clone = self.clones.open(&self.github, repo)?;
         let head = self.database.value(&format_head_name(repo))?;

@@ -98,23 +98,15 @@ fn query(database: &ServerDatabase, condition: &str, fields: &[SqlValue]) -> Res
 }
 
 /// The dispatches of a run, the oldest first.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_dispatches(database: &ServerDatabase, run: &str) -> Result<Vec<Dispatch>, Problem> {
     query(database, "run = $1", &[run.into()])
 }
 
 /// All dispatches whose workflow run may still be running.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_open_dispatches(database: &ServerDatabase) -> Result<Vec<Dispatch>, Problem> {
     query(database, "state IN ('new', 'sending', 'sent')", &[])
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_by_workflow_run(
     database: &ServerDatabase,
     repo: i64,
@@ -124,9 +116,6 @@ pub fn find_by_workflow_run(
 }
 
 /// Stores a new dispatch, with a job for each of its stacks.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn add_dispatch(database: &ServerDatabase, new: &Dispatch) -> Result<(), Problem> {
     let fields = [
         SqlValue::from(&new.id),
@@ -166,9 +155,6 @@ pub fn add_dispatch(database: &ServerDatabase, new: &Dispatch) -> Result<(), Pro
 }
 
 /// Stores the state of a dispatch and what GitHub answered.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn update_dispatch(database: &ServerDatabase, dispatch: &Dispatch) -> Result<(), Problem> {
     let fields = [
         dispatch.state.word().into(),
@@ -185,9 +171,6 @@ pub fn update_dispatch(database: &ServerDatabase, dispatch: &Dispatch) -> Result
 }
 
 /// Binds a dispatch to a workflow run, unless it has one.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn bind_dispatch(database: &ServerDatabase, id: &str, workflow_run: i64) -> Result<bool, Problem> {
     let sql = "UPDATE suil.server_dispatches SET workflow_run = $1, state = CASE state WHEN 'sending' THEN 'sent' ELSE state END \
                WHERE id = $2 AND (workflow_run IS NULL OR workflow_run = $1)";
@@ -195,9 +178,6 @@ pub fn bind_dispatch(database: &ServerDatabase, id: &str, workflow_run: i64) -> 
 }
 
 /// Takes back a dispatch that was never sent, so that its stacks wait again.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn withdraw_dispatch(database: &ServerDatabase, id: &str) -> Result<(), Problem> {
     database.write(|session| {
         let own = [SqlValue::from(id)];
@@ -209,9 +189,6 @@ pub fn withdraw_dispatch(database: &ServerDatabase, id: &str) -> Result<(), Prob
 }
 
 /// Marks a workflow run as ended, with its jobs that have not reported a result.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn end_dispatch(database: &ServerDatabase, id: &str) -> Result<(), Problem> {
     database.write(|session| {
         session.execute("UPDATE suil.server_dispatches SET state = 'ended' WHERE id = $1", &[id.into()])?;
@@ -256,9 +233,6 @@ suil_terraform::words! {
 }
 
 /// The jobs of a run by stack.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_jobs(database: &ServerDatabase, run: &str) -> Result<BTreeMap<String, StackJob>, Problem> {
     let sql =
         "SELECT stack, dispatch, phase, url, seen, attempt, result, workflow_run FROM suil.server_jobs WHERE run = $1";
@@ -282,9 +256,6 @@ pub fn list_jobs(database: &ServerDatabase, run: &str) -> Result<BTreeMap<String
 }
 
 /// Records what GitHub says about a job that has not reported a result.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn put_phase(
     database: &ServerDatabase,
     run: &str,
@@ -300,18 +271,12 @@ pub fn put_phase(
 }
 
 /// Withdraws the jobs of a run that wait for a runner or for reviewers.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn withdraw_waiting_jobs(database: &ServerDatabase, run: &str) -> Result<(), Problem> {
     let sql = "UPDATE suil.server_jobs SET phase = 'withdrawn' WHERE run = $1 AND phase IN ('queued', 'waiting')";
     database.execute(sql, &[run.into()]).map(drop)
 }
 
 /// Adds jobs that the server did not start itself.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn add_foreign_jobs(
     database: &ServerDatabase,
     run: &str,
@@ -329,9 +294,6 @@ pub fn add_foreign_jobs(
 }
 
 /// Marks the jobs of a workflow run that the server did not start as ended. Returns their run, if there are any.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn end_foreign_jobs(database: &ServerDatabase, workflow_run: i64) -> Result<Option<String>, Problem> {
     let own = [workflow_run.into()];
     database.write(|session| {
@@ -353,9 +315,6 @@ pub enum ResultStored {
 }
 
 /// Stores the result of a job. That of a newer attempt replaces the old one.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn put_result(
     database: &ServerDatabase,
     run: &str,
@@ -388,9 +347,6 @@ pub fn put_result(
 }
 
 /// Marks a result as processed, and removes the text of its plan, which the store keeps elsewhere.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn end_job(database: &ServerDatabase, run: &str, job: &StackJob) -> Result<(), Problem> {
     let short = job.result.as_ref().map(|result| JobResult { plan_text: None, ..result.clone() });
     let fields = [to_json_value(&short), run.into(), SqlValue::from(&job.stack), job.attempt.into()];
@@ -399,9 +355,6 @@ pub fn end_job(database: &ServerDatabase, run: &str, job: &StackJob) -> Result<(
 }
 
 /// The runs with results that have not been processed.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_reported_runs(database: &ServerDatabase) -> Result<std::collections::BTreeSet<String>, Problem> {
     let sql = "SELECT DISTINCT run FROM suil.server_jobs WHERE phase = 'reported'";
     database

@@ -58,9 +58,6 @@ pub struct RunRequest<'a> {
 
 impl GithubServer {
     /// Opens the store and reads the key of the App.
-    ///
-    /// # Errors
-    /// The store cannot be opened, or the key is invalid.
     pub fn open(
         settings: ServerSettings,
         app: &AppSettings,
@@ -75,9 +72,6 @@ impl GithubServer {
     }
 
     /// A server that exists only for the duration of a job, with its own store.
-    ///
-    /// # Errors
-    /// The store cannot be created.
     pub fn for_job(
         settings: ServerSettings,
         token: Zeroizing<String>,
@@ -162,26 +156,17 @@ impl GithubServer {
     }
 
     /// The repository of a subject.
-    ///
-    /// # Errors
-    /// The store cannot be read, or the repository is unknown.
     pub fn repository(&self, id: i64) -> Result<Repository, Problem> {
         let found = repositories::find_repository(&self.database, id)?;
         found.ok_or_else(|| Problem::new(format!("the repository {id} is unknown")))
     }
 
     /// Requests that the runs of a pull request go on, and that its checks and its comment are updated.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn request_progress(&self, repo: i64, scope: WorkScope, due: DateTime<Utc>) -> Result<(), Problem> {
         self.queue.add_job(repo, scope, &QueueJob::Progress, due)
     }
 
     /// Requests a job for a pull request, now.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn request_job(&self, repo: i64, pull: i64, job: &QueueJob) -> Result<(), Problem> {
         self.queue.add_job(repo, WorkScope::Pull(pull), job, clock::now())
     }

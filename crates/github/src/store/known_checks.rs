@@ -12,8 +12,6 @@ pub struct KnownCheck {
     pub digest: String,
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_known_check(
     database: &ServerDatabase,
     repo: i64,
@@ -34,8 +32,6 @@ pub fn find_known_check(
     })
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn put_known_check(
     database: &ServerDatabase,
     repo: i64,
@@ -61,9 +57,6 @@ pub fn put_known_check(
 }
 
 /// The names and runs of the checks of a commit that have no conclusion.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_open_checks(
     database: &ServerDatabase,
     repo: i64,

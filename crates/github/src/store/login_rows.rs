@@ -17,16 +17,12 @@ fn to_digest(id: &str) -> SqlValue {
     SqlValue::from(&sha256(id.as_bytes()))
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn add_session(database: &ServerDatabase, id: &str, row: &SessionRow) -> Result<(), Problem> {
     let sql = "INSERT INTO suil.server_sessions (digest, login, document, ends) VALUES ($1, $2, $3, $4) \
                ON CONFLICT (digest) DO NOTHING";
     database.execute(sql, &[to_digest(id), (&row.login).into(), (&row.document).into(), row.ends.into()]).map(drop)
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_session(database: &ServerDatabase, id: &str) -> Result<Option<SessionRow>, Problem> {
     let sql = "SELECT login, document, ends FROM suil.server_sessions WHERE digest = $1";
     database.read(|session| {
@@ -36,32 +32,22 @@ pub fn find_session(database: &ServerDatabase, id: &str) -> Result<Option<Sessio
     })
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn set_session_document(database: &ServerDatabase, id: &str, document: &str) -> Result<(), Problem> {
     let sql = "UPDATE suil.server_sessions SET document = $1 WHERE digest = $2";
     database.execute(sql, &[document.into(), to_digest(id)]).map(drop)
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn remove_session(database: &ServerDatabase, id: &str) -> Result<(), Problem> {
     database.execute("DELETE FROM suil.server_sessions WHERE digest = $1", &[to_digest(id)]).map(drop)
 }
 
 /// Stores the id of a runner's token until `ends`. Returns false if it was used before.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn use_token(database: &ServerDatabase, id: &str, ends: DateTime<Utc>) -> Result<bool, Problem> {
     let sql = "INSERT INTO suil.server_tokens (id, ends) VALUES ($1, $2) ON CONFLICT (id) DO NOTHING";
     Ok(database.execute(sql, &[id.into(), ends.into()])? > 0)
 }
 
 /// Removes the sessions and tokens that have ended.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn remove_ended(database: &ServerDatabase, now: DateTime<Utc>) -> Result<(), Problem> {
     database.execute("DELETE FROM suil.server_tokens WHERE ends < $1", &[now.into()])?;
     database.execute("DELETE FROM suil.server_sessions WHERE ends < $1", &[now.into()]).map(drop)

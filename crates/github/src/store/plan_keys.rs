@@ -14,9 +14,6 @@ use zeroize::Zeroizing;
 const NAME: &str = "plan key ";
 
 /// The public key for the plans of a run.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn find_recipient(server: &GithubServer, run: &str) -> Result<String, Problem> {
     let make = || seal(server, generate_identity().to_string().expose_secret());
     let kept = server.database.keep_first_value(&format!("{NAME}{run}"), make)?;
@@ -27,18 +24,12 @@ pub fn find_recipient(server: &GithubServer, run: &str) -> Result<String, Proble
 }
 
 /// The secret key for the plans of a run; `None` if they are not encrypted.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_identity(server: &GithubServer, run: &str) -> Result<Option<Zeroizing<String>>, Problem> {
     let kept = server.database.value(&format!("{NAME}{run}"))?;
     Ok(kept.map(|kept| open(server, &kept)).transpose()?.flatten().map(Zeroizing::new))
 }
 
 /// Removes the keys and options of runs that began before `oldest`. The id of a run begins with its time.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn remove_before(server: &GithubServer, oldest: DateTime<Utc>) -> Result<(), Problem> {
     let time = oldest.timestamp_millis();
     let sql = "DELETE FROM suil.server_values WHERE name LIKE $1 AND name < $2";

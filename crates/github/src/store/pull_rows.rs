@@ -62,8 +62,6 @@ fn read_pull(row: &SqlRow) -> Result<PullRow, Problem> {
     })
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_pull(database: &ServerDatabase, repo: i64, number: i64) -> Result<Option<PullRow>, Problem> {
     let sql = format!("SELECT {COLUMNS} FROM suil.server_pulls WHERE repo = $1 AND pull = $2");
     database
@@ -71,9 +69,6 @@ pub fn find_pull(database: &ServerDatabase, repo: i64, number: i64) -> Result<Op
 }
 
 /// The known pull requests of a repository.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_pulls(database: &ServerDatabase, repo: i64) -> Result<Vec<PullRow>, Problem> {
     let sql = format!("SELECT {COLUMNS} FROM suil.server_pulls WHERE repo = $1 ORDER BY pull");
     database.read(|session| {
@@ -81,8 +76,6 @@ pub fn list_pulls(database: &ServerDatabase, repo: i64) -> Result<Vec<PullRow>, 
     })
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn put_pull(database: &ServerDatabase, pull: &PullRow) -> Result<(), Problem> {
     let fields = [
         pull.repo.into(),
@@ -113,8 +106,6 @@ pub struct ChangeRow {
     pub at: DateTime<Utc>,
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_change(database: &ServerDatabase, repo: i64, pull: i64, head: &str) -> Result<Option<ChangeRow>, Problem> {
     let sql = "SELECT document, run, at FROM suil.server_changes WHERE repo = $1 AND pull = $2 AND head = $3 ORDER BY at DESC LIMIT 1";
     database.read(|session| {
@@ -125,9 +116,6 @@ pub fn find_change(database: &ServerDatabase, repo: i64, pull: i64, head: &str) 
 }
 
 /// Stores the resolved head for this base branch.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn put_change(
     database: &ServerDatabase,
     id: (i64, i64),
@@ -142,9 +130,6 @@ pub fn put_change(
 }
 
 /// Makes the stacks that were found for this base branch count again. Returns false if they must be searched for.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn choose_change(database: &ServerDatabase, id: (i64, i64), head: &str, base: &str) -> Result<bool, Problem> {
     let fields = [id.0.into(), id.1.into(), head.into(), base.into()];
     let sql = "SELECT document FROM suil.server_changes WHERE repo = $1 AND pull = $2 AND head = $3 AND base = $4";
@@ -163,9 +148,6 @@ pub fn choose_change(database: &ServerDatabase, id: (i64, i64), head: &str, base
 }
 
 /// Stores the first plan run of a head for this base branch.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn set_change_run(
     database: &ServerDatabase,
     id: (i64, i64),
@@ -178,18 +160,12 @@ pub fn set_change_run(
 }
 
 /// Forgets the plan runs of a head, so that it is planned again if it comes back.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn forget_change_runs(database: &ServerDatabase, id: (i64, i64), head: &str) -> Result<(), Problem> {
     let sql = "UPDATE suil.server_changes SET run = NULL WHERE repo = $1 AND pull = $2 AND head = $3";
     database.execute(sql, &[id.0.into(), id.1.into(), head.into()]).map(drop)
 }
 
 /// The pull request whose current head is this commit.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_pull_by_head(database: &ServerDatabase, repo: i64, head: &str) -> Result<Option<PullRow>, Problem> {
     Ok(list_pulls(database, repo)?.into_iter().rev().find(|pull| pull.head == head))
 }

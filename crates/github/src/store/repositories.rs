@@ -22,9 +22,6 @@ fn read_repository(row: &SqlRow) -> Result<Repository, Problem> {
 }
 
 /// Stores what a webhook says about a repository. If its name has changed, its runs, locks and drift get the new one.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn put_repository(database: &ServerDatabase, new: &Repository) -> Result<(), Problem> {
     if find_repository(database, new.id)?
         .is_some_and(|old| Repository { config: None, ..old } == Repository { config: None, ..new.clone() })
@@ -57,16 +54,11 @@ pub fn put_repository(database: &ServerDatabase, new: &Repository) -> Result<(),
     Ok(())
 }
 
-/// # Errors
-/// The store cannot be written.
 pub fn put_config(database: &ServerDatabase, id: i64, config: &str) -> Result<(), Problem> {
     database.execute("UPDATE suil.server_repos SET config = $1 WHERE id = $2", &[config.into(), id.into()]).map(drop)
 }
 
 /// Marks the repositories of an installation, or some of them, as active or resting. Their rows stay.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn set_active(
     database: &ServerDatabase,
     installation: i64,
@@ -85,25 +77,17 @@ pub fn set_active(
     }
 }
 
-/// # Errors
-/// The store cannot be read.
 pub fn find_repository(database: &ServerDatabase, id: i64) -> Result<Option<Repository>, Problem> {
     let sql = format!("SELECT {COLUMNS} FROM suil.server_repos WHERE id = $1");
     database.read(|session| Ok(session.query(&sql, &[id.into()])?.first().map(read_repository).transpose()?))
 }
 
 /// Finds a repository by its name, in any letter case.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_repository_by_name(database: &ServerDatabase, name: &str) -> Result<Option<Repository>, Problem> {
     Ok(list_repositories(database)?.into_iter().find(|repo| repo.name.eq_ignore_ascii_case(name)))
 }
 
 /// All repositories, by name.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_repositories(database: &ServerDatabase) -> Result<Vec<Repository>, Problem> {
     let sql = format!("SELECT {COLUMNS} FROM suil.server_repos");
     let mut found = database.read(|session| {

@@ -42,9 +42,6 @@ pub trait RunBackend: Send + Sync {
     }
 
     /// Starts the stacks of a dispatch exactly once, and stores its new state. The results arrive in the store.
-    ///
-    /// # Errors
-    /// GitHub asks to wait, or the store cannot be written.
     fn start_stacks(&self, server: &GithubServer, repo: &Repository, dispatch: &mut Dispatch) -> Result<(), WorkError>;
 
     /// Locks stacks for a run, all or none.
@@ -60,15 +57,9 @@ pub trait RunBackend: Send + Sync {
     ) -> Result<StoreLockAttempt, WorkError>;
 
     /// Releases what it keeps of these locks outside the store.
-    ///
-    /// # Errors
-    /// GitHub failed.
     fn release_locks(&self, server: &GithubServer, repo: &Repository, stacks: &[String]) -> Result<(), WorkError>;
 
     /// Keeps the record that a stack has an unsaved state outside the store, or removes it.
-    ///
-    /// # Errors
-    /// GitHub failed.
     fn keep_unsaved(
         &self,
         _server: &GithubServer,

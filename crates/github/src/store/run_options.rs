@@ -8,9 +8,6 @@ use suil_terraform::store::PlanOptions;
 pub const NAME: &str = "run options ";
 
 /// Stores the options of a run, before the run itself.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn put_options(server: &GithubServer, run: &str, options: &PlanOptions) -> Result<(), Problem> {
     if *options == PlanOptions::default() {
         return Ok(());

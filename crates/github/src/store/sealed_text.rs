@@ -26,9 +26,6 @@ fn session_key(server: &GithubServer) -> Result<LessSafeKey, Problem> {
 }
 
 /// Encrypts a text.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn seal(server: &GithubServer, text: &str) -> Result<String, Problem> {
     let nonce = random_bytes::<NONCE_LEN>()?;
     let mut content = text.as_bytes().to_vec();
@@ -39,9 +36,6 @@ pub fn seal(server: &GithubServer, text: &str) -> Result<String, Problem> {
 }
 
 /// Decrypts a text; `None` if it was changed, or encrypted with another key.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn open(server: &GithubServer, sealed: &str) -> Result<Option<String>, Problem> {
     let Ok(bytes) = URL_SAFE_NO_PAD.decode(sealed) else { return Ok(None) };
     let Some((nonce, content)) = bytes.split_first_chunk::<NONCE_LEN>() else { return Ok(None) };

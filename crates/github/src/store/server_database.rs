@@ -90,32 +90,21 @@ impl ServerDatabase {
         Ok(database)
     }
 
-    /// # Errors
-    /// The database cannot be reached or read.
     pub fn read<T>(&self, work: impl FnMut(&mut dyn SqlTransaction) -> Result<T, SqlError>) -> Result<T, Problem> {
         read_from(&self.0, work)
     }
 
     /// Runs a transaction. `work` must have the same effect if it is repeated.
-    ///
-    /// # Errors
-    /// The database cannot be reached or written.
     pub fn write<T>(&self, work: impl FnMut(&mut dyn SqlTransaction) -> Result<T, SqlError>) -> Result<T, Problem> {
         write_to(&self.0, WriteMode::Idempotent, work)
     }
 
     /// Runs one statement that has the same effect if it is repeated. Returns the number of changed rows.
-    ///
-    /// # Errors
-    /// As [`ServerDatabase::write`].
     pub fn execute(&self, sql: &str, fields: &[SqlValue]) -> Result<u64, Problem> {
         self.write(|session| session.execute(sql, fields))
     }
 
     /// Becomes the leader, or stays it. Another process follows when the lease has ended.
-    ///
-    /// # Errors
-    /// As [`ServerDatabase::write`].
     pub fn take_lead(&self, own: &str, now: DateTime<Utc>, lease: TimeDelta) -> Result<bool, Problem> {
         let until = (now + lease).timestamp_millis();
         self.write(|session| {
@@ -134,9 +123,6 @@ impl ServerDatabase {
     }
 
     /// A value that the server keeps, such as the key of its sessions.
-    ///
-    /// # Errors
-    /// As [`ServerDatabase::read`].
     pub fn value(&self, name: &str) -> Result<Option<String>, Problem> {
         let sql = "SELECT value FROM suil.server_values WHERE name = $1";
         self.read(|session| Ok(session.query(sql, &[name.into()])?.first().map(|row| row.text(0)).transpose()?))
@@ -161,9 +147,6 @@ impl ServerDatabase {
     }
 
     /// The names of values that begin with `start`, with the values.
-    ///
-    /// # Errors
-    /// As [`ServerDatabase::read`].
     pub fn values(&self, start: &str) -> Result<Vec<(String, String)>, Problem> {
         let sql = "SELECT name, value FROM suil.server_values WHERE name LIKE $1 ORDER BY name";
         self.read(|session| {
@@ -172,14 +155,10 @@ impl ServerDatabase {
         })
     }
 
-    /// # Errors
-    /// As [`ServerDatabase::write`].
     pub fn remove_value(&self, name: &str) -> Result<(), Problem> {
         self.execute("DELETE FROM suil.server_values WHERE name = $1", &[name.into()]).map(drop)
     }
 
-    /// # Errors
-    /// As [`ServerDatabase::write`].
     pub fn set_value(&self, name: &str, value: &str) -> Result<(), Problem> {
         let sql = "INSERT INTO suil.server_values (name, value) VALUES ($1, $2) \
                    ON CONFLICT (name) DO UPDATE SET value = excluded.value";
@@ -188,9 +167,6 @@ impl ServerDatabase {
 }
 
 /// Waits until no other process is in a transaction that called this. SQLite has only one writer anyway.
-///
-/// # Errors
-/// The database cannot be reached.
 pub fn wait_for_turn(session: &mut dyn SqlTransaction) -> Result<(), SqlError> {
     if session.is_shared() {
         session.query(TURN, &[])?;

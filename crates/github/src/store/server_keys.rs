@@ -105,27 +105,18 @@ pub fn create_key(
 }
 
 /// The keys that were not revoked, the oldest first.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_keys(database: &ServerDatabase) -> Result<Vec<ServerKey>, Problem> {
     let sql = format!("SELECT {COLUMNS} FROM suil.server_keys WHERE revoked IS NULL ORDER BY created, id");
     database.read(|session| Ok(session.query(&sql, &[])?.iter().map(read_key).collect::<Result<Vec<_>, Problem>>()?))
 }
 
 /// Revokes a key. Returns false if there is no such key.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn revoke_key(database: &ServerDatabase, id: &str) -> Result<bool, Problem> {
     let sql = "UPDATE suil.server_keys SET revoked = $1 WHERE id = $2 AND revoked IS NULL";
     Ok(database.execute(sql, &[clock::now().into(), id.into()])? > 0)
 }
 
 /// Finds the key with this secret. `admin` is a key from the settings.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_key(database: &ServerDatabase, secret: &str, admin: Option<&str>) -> Result<Option<ServerKey>, Problem> {
     let digest = sha256(secret.as_bytes());
     if admin

@@ -121,9 +121,6 @@ impl WorkQueue {
     }
 
     /// Stores a webhook. One that was given up waits again.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn add_event(
         &self,
         id: &str,
@@ -146,9 +143,6 @@ impl WorkQueue {
     }
 
     /// Adds a job, or makes the waiting one due earlier. If the same job is being done, it is done again afterwards.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn add_job(&self, repo: i64, scope: WorkScope, job: &QueueJob, due: DateTime<Utc>) -> Result<(), Problem> {
         let ((name, payload), subject) = (job.to_row(), scope.to_subject(repo));
         let id = format!("{name}:{subject}:{payload}");
@@ -194,9 +188,6 @@ impl WorkQueue {
     }
 
     /// Shows other processes that this one is alive, and renews its claims.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn renew_lease(&self) -> Result<(), Problem> {
         let until = (clock::now() + LEASE).timestamp_millis();
         self.database.set_value(&format!("process {}", self.process), &until.to_string())?;
@@ -206,18 +197,12 @@ impl WorkQueue {
     }
 
     /// Frees the items of this process.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn end_lease(&self) -> Result<(), Problem> {
         let name = format!("process {}", self.process);
         self.database.execute("DELETE FROM suil.server_values WHERE name = $1", &[SqlValue::from(&name)]).map(drop)
     }
 
     /// Claims the next item that is due and whose subject is free.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn claim(&self) -> Result<Option<WorkItem>, Problem> {
         let now = clock::now();
         let claim = format!("{} {}", self.process, new_id());
@@ -258,18 +243,12 @@ impl WorkQueue {
     }
 
     /// Stores which run an item starts, so that another attempt does not start a second one.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn remember_run(&self, item: &WorkItem, run: &str) -> Result<(), Problem> {
         let sql = "UPDATE suil.server_work SET run = $1 WHERE id = $2";
         self.database.execute(sql, &[run.into(), SqlValue::from(&item.id)]).map(drop)
     }
 
     /// When the oldest webhook arrived that nobody has begun to handle.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn oldest_event(&self) -> Result<Option<DateTime<Utc>>, Problem> {
         let sql = "SELECT MIN(received) FROM suil.server_work WHERE kind = 'event' AND state = 'waiting' AND tries = 0";
         self.database
@@ -277,9 +256,6 @@ impl WorkQueue {
     }
 
     /// When the next waiting item is due.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn next_due(&self) -> Result<Option<DateTime<Utc>>, Problem> {
         let sql = format!("SELECT MIN(due) FROM suil.server_work AS one WHERE state = 'waiting' AND {FREE}");
         self.database
@@ -296,9 +272,6 @@ impl WorkQueue {
     }
 
     /// Ends an item. A job that was requested again in the meantime waits again.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn finish(&self, item: &WorkItem) -> Result<(), Problem> {
         let own = [SqlValue::from(&item.id), SqlValue::from(&item.claim)];
         self.database.write(|session| {
@@ -314,9 +287,6 @@ impl WorkQueue {
     }
 
     /// Puts an item back without counting an attempt, for example because GitHub asked to wait.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn postpone(&self, item: &WorkItem, until: DateTime<Utc>) -> Result<(), Problem> {
         let sql =
             "UPDATE suil.server_work SET state = 'waiting', worker = NULL, due = $1 WHERE id = $2 AND worker = $3";
@@ -326,9 +296,6 @@ impl WorkQueue {
     }
 
     /// Records a failed attempt. Returns when the next one is due, or `None` if the item was given up.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn fail(&self, item: &WorkItem, error: &str) -> Result<Option<DateTime<Utc>>, Problem> {
         let pause = usize::try_from(item.tries).ok().and_then(|tries| PAUSES.get(tries));
         let next = pause.map(|seconds| clock::now() + TimeDelta::seconds(*seconds));
@@ -352,8 +319,6 @@ impl WorkQueue {
         Ok(next)
     }
 
-    /// # Errors
-    /// The store cannot be read.
     pub fn count(&self) -> Result<QueueCounts, Problem> {
         let sql = "SELECT kind, state, COUNT(*) FROM suil.server_work WHERE state IN ('waiting', 'running') GROUP BY kind, state";
         self.database.read(|session| {
@@ -371,18 +336,12 @@ impl WorkQueue {
     }
 
     /// The number of items that were given up.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn count_dead(&self) -> Result<i64, Problem> {
         let sql = "SELECT COUNT(*) FROM suil.server_work WHERE state = 'dead'";
         self.database.read(|session| Ok(session.query(sql, &[])?.first().map_or(Ok(0), |row| row.int(0))?))
     }
 
     /// Removes events that were handled before `before`.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn prune(&self, before: DateTime<Utc>) -> Result<u64, Problem> {
         let sql = "DELETE FROM suil.server_work WHERE state IN ('done', 'ignored', 'dead') AND received < $1";
         self.database.execute(sql, &[before.into()])

@@ -77,9 +77,6 @@ pub(super) struct CommandSubject {
 
 impl PullWork<'_> {
     /// Runs a command, and answers with reactions and comments. Nobody without push permission gets an answer.
-    ///
-    /// # Errors
-    /// GitHub, git or the store failed.
     pub fn run_command(&self, request: &CommandRequest<'_>) -> Result<(), WorkError> {
         let api = self.server.api(self.repo);
         if !request.is_program && !api.may_push(request.who)? {
@@ -156,9 +153,6 @@ impl PullWork<'_> {
     }
 
     /// Runs a command without an answer at GitHub.
-    ///
-    /// # Errors
-    /// As [`PullWork::run_command`].
     pub fn execute(&self, request: &CommandRequest<'_>) -> Result<CommandOutcome, WorkError> {
         let CommentCommand { verb, keys } = request.command;
         let refuse = |reason: String| Ok(CommandOutcome::refuse("Not understood", "option", reason));

@@ -37,9 +37,6 @@ fn find_dependents(other: &Graph, repo: &str, applied: &BTreeSet<String>) -> Vec
 }
 
 /// Plans the stacks of other repositories that depend on what the run has applied.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn plan_dependents(work: &PullWork<'_>, run: &str) -> Result<(), WorkError> {
     let (server, repo) = (work.server, work.repo);
     let clone = server.open_clone(repo)?;
@@ -88,9 +85,6 @@ fn begin_plans(work: &PullWork<'_>, other: &Repository, applied: &BTreeSet<Strin
 }
 
 /// Moves these plans of a repository on, and reports those that have ended.
-///
-/// # Errors
-/// As [`plan_dependents`].
 pub fn progress_plans(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     for (name, value) in server.database.values(OPEN)? {
         let numbers: Vec<i64> = value.split(' ').filter_map(|word| word.parse().ok()).collect();
@@ -133,9 +127,6 @@ fn describe_plans(server: &GithubServer, repo: &Repository, run: &LoadedRun) -> 
 }
 
 /// Removes the notes about runs that were followed before.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn remove_old_notes(server: &GithubServer) -> Result<(), Problem> {
     let mut begun = server.database.values(OPEN)?.into_iter().filter(|(_, value)| value == "begun");
     begun.try_for_each(|(name, _)| server.database.remove_value(&name))

@@ -38,9 +38,6 @@ pub fn describe_all(graph: &Graph) -> ResolvedChange {
 }
 
 /// Moves a run of the default branch on. All its stacks may begin at once.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn advance_branch_run(
     server: &GithubServer,
     repo: &Repository,
@@ -64,9 +61,6 @@ pub fn advance_branch_run(
 }
 
 /// Starts a drift check of the stacks `wanted`, or of all. Locked stacks are left out.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn begin_drift(server: &GithubServer, repo: &Repository, wanted: &[String]) -> Result<(), WorkError> {
     let clone = server.fetch_clone(repo, None, None)?;
     let commit = clone.commit(&branch_ref(&repo.branch))?;
@@ -102,9 +96,6 @@ pub fn begin_drift(server: &GithubServer, repo: &Repository, wanted: &[String]) 
 }
 
 /// Moves drift checks on, and updates the issues of those that have ended.
-///
-/// # Errors
-/// As [`begin_drift`].
 pub fn progress_drift(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     let mut open = server.database.values(OPEN)?;
     open.retain(|(_, id)| *id == repo.id.to_string());

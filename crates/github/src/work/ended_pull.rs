@@ -42,9 +42,6 @@ impl PullWork<'_> {
     }
 
     /// The stacks that a merged pull request affects, also if it was merged before the server saw it.
-    ///
-    /// # Errors
-    /// As [`PullWork::look`].
     pub fn find_merged_change(&self, pull: &PullRequest) -> Result<(BareClone, ResolvedChange), WorkError> {
         let (database, id) = (&self.server.database, (self.repo.id, self.number));
         let own = (!pull.is_from_fork()).then_some(self.number);

@@ -73,9 +73,6 @@ pub fn choose_subject(event: &str, payload: &EventPayload) -> String {
 }
 
 /// Handles an item of the queue.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn handle_item(server: &GithubServer, item: &WorkItem) -> Result<(), WorkError> {
     if item.kind == WorkKind::Event {
         let payload: EventPayload = serde_json::from_str(&item.payload)
@@ -166,9 +163,6 @@ fn learn_repositories(server: &GithubServer, installation: i64, new: &[EventRepo
 }
 
 /// Stores a repository. If it has another name than before, GitHub is asked, since events may arrive late.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn learn_repository(
     server: &GithubServer,
     installation: i64,

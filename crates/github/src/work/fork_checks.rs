@@ -12,16 +12,12 @@ use suil_terraform::graph::{self, AffectedQuery, is_graph_file};
 /// GitHub lists up to this many files, so with more of them any stack may be affected.
 const LISTED_FILES: usize = 3000;
 
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn write_fork_checks(server: &GithubServer, repo: &Repository, pull: &PullRequest) -> Result<(), WorkError> {
     list_fork_checks(server, repo, pull.number)?
         .iter()
         .try_for_each(|check| sync_check(server, repo, &pull.head.sha, check))
 }
 
-/// # Errors
-/// GitHub or git failed.
 pub fn list_fork_checks(server: &GithubServer, repo: &Repository, number: i64) -> Result<Vec<CheckContent>, WorkError> {
     let clone = server.fetch_clone(repo, None, None)?;
     let graph = ChangeResolver { clones: &server.clones, clone: &clone, repo }.default_graph()?;

@@ -46,9 +46,6 @@ pub struct GateRequest<'a> {
 
 impl GateRequest<'_> {
     /// Returns the rules that refuse the apply.
-    ///
-    /// # Errors
-    /// GitHub, git or the store failed.
     pub fn check(&self, moment: GateMoment) -> Result<Vec<GateFailure>, WorkError> {
         let policy = &self.graph.policy;
         let needs_reviews = policy.require_approvals > 0

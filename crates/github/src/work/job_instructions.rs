@@ -16,9 +16,6 @@ fn to_value_name(repo: &Repository, stack: &str) -> String {
 }
 
 /// The instructions for these stacks of a run, without the key for an unsaved state.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn build_instructions<'a>(
     server: &GithubServer,
     repo: &Repository,
@@ -44,9 +41,6 @@ pub fn build_instructions<'a>(
 }
 
 /// Blocks a stack whose apply could not save its state, and unblocks one whose state was pushed.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn note_unsaved_state(
     server: &GithubServer,
     repo: &Repository,
@@ -62,9 +56,6 @@ pub fn note_unsaved_state(
 }
 
 /// Sets or removes the record of an unsaved state.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn set_unsaved_state(
     server: &GithubServer,
     repo: &Repository,
@@ -76,9 +67,6 @@ pub fn set_unsaved_state(
 }
 
 /// The same only in the store.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn store_unsaved_state(
     server: &GithubServer,
     repo: &Repository,

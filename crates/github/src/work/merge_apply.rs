@@ -17,9 +17,6 @@ use suil_base::git::BareClone;
 use suil_terraform::store::{StackRunMode, StackRunRow, StackRunTrigger, StackState};
 
 /// Applies the plans of a merged pull request, with the merge commit.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn apply_merge(
     work: &PullWork<'_>,
     pull: &PullRequest,
@@ -49,9 +46,6 @@ pub fn apply_merge(
 }
 
 /// The clone and the stacks of a merged pull request; `None` if its merge applies nothing.
-///
-/// # Errors
-/// As [`apply_merge`].
 pub fn find_merge_to_apply(
     work: &PullWork<'_>,
     pull: &PullRequest,
@@ -63,9 +57,6 @@ pub fn find_merge_to_apply(
 }
 
 /// Applies what the apply of a merge has left. `None` if merges do not apply.
-///
-/// # Errors
-/// As [`apply_merge`].
 pub fn resume_merge(
     work: &PullWork<'_>,
     pull: &PullRequest,
@@ -89,9 +80,6 @@ pub fn resume_merge(
 }
 
 /// Comments that the apply of a merge has failed or was partial, since nobody looks at the checks of a merged pull request.
-///
-/// # Errors
-/// The store cannot be written.
 pub fn report_failure(work: &PullWork<'_>, run: &LoadedRun) -> Result<(), WorkError> {
     let is_partial = |key: &str| run.outcome(key).is_some_and(|outcome| outcome.details.is_partial());
     let left = run

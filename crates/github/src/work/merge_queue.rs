@@ -16,9 +16,6 @@ use crate::store::resolved_change::ResolvedChange;
 use suil_base::git::BareClone;
 
 /// Writes the conclusions of the pull request on the commit of the queue.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn check_merge_group(server: &GithubServer, repo: &Repository, payload: &EventPayload) -> Result<(), WorkError> {
     let Some(group) = &payload.merge_group else { return Ok(()) };
     let prefix = &server.settings.checks;

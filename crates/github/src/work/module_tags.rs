@@ -17,9 +17,6 @@ fn to_value_name(repo: i64) -> String {
 }
 
 /// Stores the tags of a repository.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn learn_tags(server: &GithubServer, repo: &Repository) -> Result<(), WorkError> {
     let tags = server.api(repo).refs("tags/")?;
     let tags: Vec<&str> = tags.iter().map(|(name, _)| name.trim_start_matches("tags/")).collect();

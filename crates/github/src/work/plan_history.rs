@@ -10,9 +10,6 @@ use suil_terraform::stacks::ApprovedPlan;
 use suil_terraform::store::{StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackState};
 
 /// Describes `plan`, the approved plan of a stack in the apply `run`.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn describe_approved(
     server: &GithubServer,
     run: &StackRunRow,
@@ -35,9 +32,6 @@ pub fn describe_approved(
 }
 
 /// True if one of the stacks `needs` has changed since a plan was made.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn is_outdated(
     server: &GithubServer,
     run: &StackRunRow,

@@ -19,9 +19,6 @@ fn parse_workflow_run(server: &GithubServer, address: &str) -> Option<i64> {
 
 /// Answers for a job that waits. Plans and drift may begin; an apply only if its rules still hold; and nothing that the
 /// server did not start.
-///
-/// # Errors
-/// GitHub, git or the store failed.
 pub fn answer_protection_rule(
     server: &GithubServer,
     repo: &Repository,

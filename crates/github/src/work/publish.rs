@@ -39,9 +39,6 @@ pub struct Publication<'a> {
 
 impl Publication<'_> {
     /// Writes everything that changed, but not more often than `times.quiet`. The last state is always written.
-    ///
-    /// # Errors
-    /// GitHub or the store failed.
     pub fn write(&self) -> Result<(), WorkError> {
         let due = self.pull.written + to_delta(self.server.settings.times.quiet);
         if clock::now() < due {
@@ -290,9 +287,6 @@ fn describe_resolved(prefix: &str, change: &ResolvedChange) -> CheckContent {
 }
 
 /// Writes a check run if it has changed. If GitHub refuses it, the work goes on, and the next update tries it again.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn sync_check(
     server: &GithubServer,
     repo: &Repository,
@@ -377,9 +371,6 @@ fn write_check(
 }
 
 /// Reads the checks that earlier jobs have written, so that this one changes them.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn learn_checks(server: &GithubServer, repo: &Repository, revision: &str) -> Result<(), WorkError> {
     let text = |check: &Value, key: &str| check.get(key).and_then(Value::as_str).unwrap_or_default().to_owned();
     for check in server.api(repo).checks(revision)? {
@@ -399,9 +390,6 @@ pub fn learn_checks(server: &GithubServer, repo: &Repository, revision: &str) ->
 }
 
 /// Ends the open checks of an older commit.
-///
-/// # Errors
-/// GitHub or the store failed.
 pub fn close_checks(server: &GithubServer, repo: &Repository, revision: &str, title: &str) -> Result<(), WorkError> {
     for (name, run) in list_open_checks(&server.database, repo.id, revision)? {
         let check = CheckContent {
@@ -415,9 +403,6 @@ pub fn close_checks(server: &GithubServer, repo: &Repository, revision: &str, ti
 }
 
 /// Writes a comment of its own, exactly once.
-///
-/// # Errors
-/// GitHub failed.
 pub fn reply(server: &GithubServer, repo: &Repository, pull: i64, text: &str) -> Result<(), WorkError> {
     let api = server.api(repo);
     match api.create_comment(pull, text) {

@@ -17,9 +17,6 @@ pub fn describe_holder(server: &GithubServer, lock: &StoreLock) -> String {
 }
 
 /// The locks of a repository that belong to other pull requests or runs.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn find_foreign_locks(server: &GithubServer, repo: &Repository, pull: i64) -> Result<Vec<StoreLock>, WorkError> {
     let mut held = Vec::new();
     for lock in server.store.locks()?.into_iter().filter(|lock| lock.repo.eq_ignore_ascii_case(&repo.name)) {
@@ -32,9 +29,6 @@ pub fn find_foreign_locks(server: &GithubServer, repo: &Repository, pull: i64) -
 }
 
 /// The stacks that a pull request has applied and still locks, but that its head no longer has.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_removed_stacks(
     server: &GithubServer,
     repo: &Repository,

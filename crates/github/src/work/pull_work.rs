@@ -102,9 +102,6 @@ impl PullWork<'_> {
     }
 
     /// Resolves the head and plans it, unless that was done before.
-    ///
-    /// # Errors
-    /// As [`PullWork::look`].
     pub fn ensure_planned(&self, pull: &PullRequest, who: &str) -> Result<OpenPull, WorkError> {
         let (database, id, head) = (&self.server.database, (self.repo.id, self.number), pull.head.sha.as_str());
         let clone = self.fetch(pull)?;
@@ -167,9 +164,6 @@ impl PullWork<'_> {
     }
 
     /// The runs of this pull request with their stacks, for one commit or for all; the oldest first.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn load_runs(&self, commit: Option<&str>) -> Result<Vec<LoadedRun>, WorkError> {
         let runs = self.list_runs()?.into_iter();
         let runs = runs.filter(|run| commit.is_none_or(|commit| run.commit.as_deref() == Some(commit)));
@@ -178,9 +172,6 @@ impl PullWork<'_> {
     }
 
     /// The state of the stacks of the commit `head`. `runs` may also be those of other commits.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn view_commit(
         &self,
         change: &ResolvedChange,
@@ -218,9 +209,6 @@ impl PullWork<'_> {
     }
 
     /// Withdraws the jobs of an apply that have not begun. A workflow run with no other job is cancelled at GitHub.
-    ///
-    /// # Errors
-    /// GitHub asks to wait, or the store cannot be written.
     pub fn withdraw_jobs(&self, run: &str) -> Result<(), WorkError> {
         // Without a server, another job does the whole apply.
         if !self.server.backend.abilities().has_job_for_each_stack {
@@ -251,9 +239,6 @@ impl PullWork<'_> {
     }
 
     /// Cancels the workflow runs of a run at GitHub.
-    ///
-    /// # Errors
-    /// GitHub asks to wait, or the store cannot be read.
     pub fn cancel_workflows(&self, run: &str) -> Result<(), WorkError> {
         self.cancel_dispatches(dispatches::list_dispatches(&self.server.database, run)?)
     }
@@ -280,9 +265,6 @@ impl PullWork<'_> {
     }
 
     /// Releases the locks of this pull request: those of `stacks`, or all. Returns their stacks.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn release_locks(
         &self,
         stacks: Option<&BTreeSet<String>>,
@@ -301,9 +283,6 @@ impl PullWork<'_> {
     }
 
     /// Moves all runs of the pull request on, and updates its checks and its comment.
-    ///
-    /// # Errors
-    /// As [`PullWork::look`].
     pub fn progress(&self) -> Result<(), WorkError> {
         let Some(row) = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)? else { return Ok(()) };
         let change = pull_rows::find_change(&self.server.database, row.repo, row.number, &row.head)?;
@@ -427,9 +406,6 @@ impl PullWork<'_> {
     }
 
     /// The stacks of a merged pull request that its base branch has changed since.
-    ///
-    /// # Errors
-    /// GitHub or git failed.
     pub fn list_overtaken(&self, pull: &PullRequest, change: &ResolvedChange) -> Result<Vec<String>, WorkError> {
         let clone = self.server.fetch_clone(self.repo, Some(&pull.base.branch), None)?;
         ChangeResolver { clones: &self.server.clones, clone: &clone, repo: self.repo }
@@ -464,9 +440,6 @@ impl PullWork<'_> {
     }
 
     /// Updates the notes about the base branch, for the comment.
-    ///
-    /// # Errors
-    /// As [`PullWork::look`].
     pub fn note_base_changes(&self) -> Result<(), WorkError> {
         let Some(mut row) = pull_rows::find_pull(&self.server.database, self.repo.id, self.number)? else {
             return Ok(());
@@ -489,9 +462,6 @@ impl PullWork<'_> {
     }
 
     /// Requests a comment with this text. It is written even if the present work fails afterwards.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn request_reply(&self, text: String) -> Result<(), WorkError> {
         Ok(self.server.request_job(self.repo.id, self.number, &QueueJob::Reply(text))?)
     }

@@ -16,9 +16,6 @@ const REVIEW_RULES: [&str; 3] = ["approvals", "four_eyes", "code_owners"];
 
 impl PullWork<'_> {
     /// Returns the rules that refuse the rest of the apply `run`.
-    ///
-    /// # Errors
-    /// GitHub, git or the store failed.
     pub fn check_running_apply(&self, run: &StackRunRow, open: &OpenPull) -> Result<Vec<GateFailure>, WorkError> {
         let (server, repo) = (self.server, self.repo);
         let runs = self.load_runs(None)?;
@@ -51,9 +48,6 @@ impl PullWork<'_> {
     }
 
     /// True if the reviews no longer allow the apply `run`. The pull request gets one comment with the reasons.
-    ///
-    /// # Errors
-    /// GitHub, git or the store failed.
     pub fn refuse_withdrawn_approval(&self, run: &StackRunRow) -> Result<bool, WorkError> {
         let (server, api) = (self.server, self.server.api(self.repo));
         // A dismissed review keeps the time of its submission.

@@ -57,9 +57,6 @@ impl BatchHooks {
 
 impl Workspace {
     /// The hooks around a batch of nodes of this role. Those of the role replace those of `data/common.yaml`.
-    ///
-    /// # Errors
-    /// Invalid hooks.
     pub fn hooks(&self, role: &str) -> Result<BatchHooks> {
         match self.role_layer_of(role)? {
             Some(layer) => BatchHooks::read(&layer.whole, self.common_hooks().clone()),
@@ -69,9 +66,6 @@ impl Workspace {
 
     /// The hooks around a batch of nodes with these roles, each with its role. Those of `data/common.yaml` count only
     /// if none of the roles has that hook.
-    ///
-    /// # Errors
-    /// Invalid hooks.
     pub fn hooks_of_roles(&self, roles: &NodeRoles) -> Result<Vec<(String, BatchHooks)>> {
         let mut base = self.common_hooks().clone();
         if roles.is_empty() {

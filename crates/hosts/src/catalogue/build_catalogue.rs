@@ -124,9 +124,6 @@ pub struct SharedLookups(Mutex<LookupCache>);
 
 impl SharedLookups {
     /// Builds the entry of one node after a fresh probe.
-    ///
-    /// # Errors
-    /// As [`Catalogue::rebuild`].
     pub fn build_entry(&self, workspace: &Workspace, node: &str, system: NodeSystem) -> Result<NodeEntry> {
         let shared = rebuild_entry(workspace, node, system.clone(), &mut self.0.lock())?;
         // Only the first entry gets the problems of a shared answer.

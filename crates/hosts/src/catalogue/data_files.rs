@@ -48,9 +48,6 @@ impl DataFile {
 impl Workspace {
     /// The data files and Terraform's variable files that may contain secrets, each with its content. Files that cannot be read are added to
     /// `problems`.
-    ///
-    /// # Errors
-    /// A folder cannot be read.
     pub fn secret_sources(&self, problems: &mut Problems) -> Result<Vec<(DataFile, Vec<u8>)>> {
         let mut found = Vec::new();
         let bounds = TreeBounds::of_workspace(self.root()).map_err(|e| Problem::io("find", self.root(), &e))?;
@@ -92,9 +89,6 @@ impl Workspace {
     /// Every data file once, by its path in messages: the files below `data/`, those that the hierarchy can read, and
     /// the data of the workspace's own modules. Stock modules are in the binary and remote modules are pinned, so they
     /// are left out.
-    ///
-    /// # Errors
-    /// A folder cannot be read.
     pub fn sources(&self) -> Result<Vec<DataFile>> {
         let data = self.root().join("data");
         let patterns = &self.hierarchy().patterns;

@@ -131,17 +131,11 @@ impl FactStore {
     }
 
     /// The newest facts; `None` if they were never read.
-    ///
-    /// # Errors
-    /// Their file is damaged.
     pub fn read(&self, node: &str, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
         self.find_fresh(node, module).map_or_else(|| self.read_stored(node, module), |fresh| Ok(Some(fresh)))
     }
 
     /// The facts in `facts/`; `None` if it has none.
-    ///
-    /// # Errors
-    /// Their file is damaged.
     pub fn read_stored(&self, node: &str, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
         let shown = Path::new("facts").join(node).join(format!("{module}.yaml"));
         let text =

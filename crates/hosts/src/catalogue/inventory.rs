@@ -16,9 +16,6 @@ pub struct Inventory {
 impl Inventory {
     /// Lists the names of all nodes or roles with a file that matches `pattern`. Names with a leading dot come from
     /// editors and are skipped.
-    ///
-    /// # Errors
-    /// A folder exists and cannot be read.
     pub fn list(tree: &dyn FileTree, pattern: &LayerPattern) -> Result<Inventory, Problem> {
         let (folder, prefix, after) = pattern.split();
         let (suffix, below) = match after.split_once('/') {

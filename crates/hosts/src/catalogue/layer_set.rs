@@ -174,9 +174,6 @@ impl LayerSets {
 
 impl LayerSet {
     /// The merged data of `node`, with lookups not resolved.
-    ///
-    /// # Errors
-    /// All problems in its layers.
     pub fn merge(&self, workspace: &Workspace, node: &str) -> Result<MergedNode> {
         let mut problems = self.problems.clone();
         let layers = self.node_layers(workspace, node, &mut problems);
@@ -185,9 +182,6 @@ impl LayerSet {
     }
 
     /// The merged value of `node` under the top-level key `top`, with lookups not resolved. Merges nothing else.
-    ///
-    /// # Errors
-    /// All problems in the node's layers under that key.
     pub fn slice(&self, workspace: &Workspace, node: &str, top: &str) -> Result<Option<YamlValue>> {
         let mut problems = self.problems.clone();
         let value = self.node_layers(workspace, node, &mut problems).slice(top, &mut problems);
@@ -201,9 +195,6 @@ impl LayerSet {
     }
 
     /// Every layer of `node`, lowest first.
-    ///
-    /// # Errors
-    /// All problems in these layers.
     pub fn layers(&self, workspace: &Workspace, node: &str) -> Result<Vec<Arc<YamlLayer>>> {
         let mut problems = self.problems.clone();
         let layers = self.steps.iter().filter_map(|step| self.layer(workspace, node, step, &mut problems)).collect();

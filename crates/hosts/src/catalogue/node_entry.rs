@@ -80,9 +80,6 @@ impl NodeEntry {
     }
 
     /// The newest facts of one of the node's modules; `None` if they were never read.
-    ///
-    /// # Errors
-    /// Their file is damaged.
     pub fn read_facts(&self, module: &str) -> Result<Option<Arc<ModuleFacts>>, Problem> {
         self.facts.as_ref().map_or(Ok(None), |facts| facts.read(&self.name, module))
     }

@@ -215,18 +215,12 @@ impl NodeFile {
     }
 
     /// Finds the key that decides the node's layers.
-    ///
-    /// # Errors
-    /// The role does not exist, `modules` is not a list of names, or a module does not exist.
     pub fn layer_key(&self, workspace: &Workspace, system: &NodeSystem) -> Result<LayerKey> {
         let listed = self.listed.get_or_init(|| self.list_modules(workspace)).clone()?;
         Ok(LayerKey::new(self, listed, system))
     }
 
     /// The layers of the node for lookups: without OS layers, so that they do not depend on a probe.
-    ///
-    /// # Errors
-    /// As for [`NodeFile::layer_key`].
     pub fn lookup_layers(&self, workspace: &Workspace) -> Result<Arc<LayerSet>> {
         let view = || {
             Ok(workspace.layer_sets().get(workspace, &self.layer_key(workspace, &NodeSystem::default())?.without_os()))

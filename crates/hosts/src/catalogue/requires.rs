@@ -42,9 +42,6 @@ pub fn stays_with_ansible(module: &ModuleDir) -> Result<bool> {
 }
 
 /// The modules that `requires.yaml` of a module names, each with its place.
-///
-/// # Errors
-/// All problems in the file.
 pub fn read_requirements(module: &ModuleDir) -> Result<Vec<(String, Place)>> {
     const EXPECTED: &str = "expected a list of module names, as in `requires: [base]`";
     let Some(bytes) = module.read(FILE)? else { return Ok(Vec::new()) };

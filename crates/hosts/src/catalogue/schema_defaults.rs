@@ -10,15 +10,9 @@ use suil_base::data::YamlValue;
 /// Knows the schemas of modules.
 pub trait SchemaDefaults: Debug + Send + Sync {
     /// Adds the defaults of missing keys to the data of a module. Lookups in the data are left as they are.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     fn add_defaults(&self, module: &str, data: Option<&YamlValue>) -> Result<Option<YamlValue>>;
 
     /// True if the schema has this key. It may have no value.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     fn has_key(&self, module: &str, path: &[&str]) -> Result<bool>;
 
     /// The top-level keys of the schema.

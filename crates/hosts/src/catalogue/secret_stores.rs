@@ -40,8 +40,6 @@ enum ValueEnding {
 impl SecretStores {
     pub const KEY: &str = "secret_stores";
 
-    /// # Errors
-    /// The first store that is not valid.
     pub fn read(value: &YamlValue) -> Result<SecretStores, Problem> {
         let stores = value.map().ok_or_else(|| {
             Problem::new(format!("`{}` is {}", SecretStores::KEY, value.type_name()))

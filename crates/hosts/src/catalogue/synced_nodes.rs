@@ -48,8 +48,6 @@ pub struct SyncTarget {
 }
 
 impl SyncTarget {
-    /// # Errors
-    /// The hierarchy or the file of the last sync is not valid.
     pub fn read(root: &Path) -> Result<SyncTarget> {
         let tree = DiskTree::new(root);
         let common = CommonFile::read(&tree)?;

@@ -85,17 +85,11 @@ pub fn find_workspace(start: &Path) -> Option<PathBuf> {
 impl Workspace {
     /// Reads the files that concern the whole workspace: `data/common.yaml`, `modules.yaml`, and the dependencies of
     /// modules.
-    ///
-    /// # Errors
-    /// All problems in those files.
     pub fn open(root: &Path) -> Result<Workspace> {
         Workspace::read(root, Arc::new(DiskTree::new(root)), None)
     }
 
     /// A workspace without a folder, which only has the stock modules.
-    ///
-    /// # Errors
-    /// As for [`Workspace::open`].
     pub fn open_empty() -> Result<Workspace> {
         let common = b"hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']";
         let tree = OverlayTree { below: Arc::new(EmptyTree), files: [(COMMON.to_owned(), common.to_vec())].into() };
@@ -105,25 +99,16 @@ impl Workspace {
     /// The same workspace with the files of `tree`, for example a revision. Files that are the same in both are parsed
     /// once. Cached probes and facts are always read from the disk, since they describe nodes, not data. So are remote
     /// modules that the revision does not contain.
-    ///
-    /// # Errors
-    /// As for [`Workspace::open`].
     pub fn with_tree(&self, tree: Arc<dyn FileTree>) -> Result<Workspace> {
         Workspace::read(&self.root, tree, Some(self))
     }
 
     /// The same workspace with these files added or replaced, which are not written.
-    ///
-    /// # Errors
-    /// As for [`Workspace::open`].
     pub fn with_files(&self, files: BTreeMap<String, Vec<u8>>) -> Result<Workspace> {
         self.with_tree(Arc::new(OverlayTree { below: self.tree.clone(), files }))
     }
 
     /// The same workspace as if no facts had been read.
-    ///
-    /// # Errors
-    /// As for [`Workspace::open`].
     pub fn with_unread_facts(&self) -> Result<Workspace> {
         Ok(Workspace { facts: Arc::new(FactStore::new(&self.root)), ..self.with_tree(self.tree.clone())? })
     }
@@ -341,9 +326,6 @@ impl Workspace {
     }
 
     /// The names of all roles, in the order of their code points.
-    ///
-    /// # Errors
-    /// A folder exists and cannot be read.
     pub fn role_names(&self) -> Result<impl Iterator<Item = &str>, Problem> {
         if self.roles.get().is_none() {
             let roles = Inventory::list(&*self.tree, self.hierarchy.role())?;
@@ -353,9 +335,6 @@ impl Workspace {
     }
 
     /// The paths below `data/` of all files that may be layers and are not hidden, sorted.
-    ///
-    /// # Errors
-    /// A folder exists and cannot be read.
     pub fn data_files(&self) -> Result<Vec<String>, Problem> {
         let mut files = self.all_data_files()?;
         files.retain(|path| path.ends_with(".yaml") && !is_digest_key_file(path));
@@ -363,9 +342,6 @@ impl Workspace {
     }
 
     /// A digest of all of [`Workspace::data_files`].
-    ///
-    /// # Errors
-    /// A folder exists and cannot be read.
     pub fn digest_data(&self) -> Result<String, Problem> {
         let describe = |path: &String| format!("{path}\0{}\n", sha256(&self.data_file(path).unwrap_or_default()));
         Ok(sha256(self.data_files()?.iter().map(describe).collect::<String>().as_bytes()))

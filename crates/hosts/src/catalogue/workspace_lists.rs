@@ -43,9 +43,6 @@ pub struct ModuleRow {
 
 impl Workspace {
     /// All nodes, by name.
-    ///
-    /// # Errors
-    /// The problems of all node files and cached probes.
     pub fn nodes(&self) -> Result<Vec<NodeRow>> {
         let (rows, problems) = self.valid_nodes();
         to_result(rows, problems)

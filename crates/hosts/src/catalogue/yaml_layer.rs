@@ -76,9 +76,6 @@ impl YamlLayerCache {
     }
 
     /// The layer at `path`, from the workspace; `None` if there is no such file or it is empty.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn layer(&self, path: &str, kind: YamlLayerKind, library: &ModuleLibrary) -> LoadedLayer {
         self.load_once(path, |id| match self.tree.read(path) {
             Ok(bytes) => {
@@ -96,9 +93,6 @@ impl YamlLayerCache {
     }
 
     /// A data file of a module.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn module_layer(&self, module: &ModuleDir, rel: &str, library: &ModuleLibrary) -> LoadedLayer {
         let path = module.path(rel);
         self.load_once(&path, |id| match module.read(rel)? {

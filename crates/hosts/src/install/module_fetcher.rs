@@ -57,9 +57,6 @@ impl FetchedSource {
 
 impl ModuleFetcher {
     /// Creates a folder for downloads in `store`.
-    ///
-    /// # Errors
-    /// It cannot be made.
     pub fn new(root: &Path, store: &Path) -> Result<ModuleFetcher, Problem> {
         let room = file::create_temporary_folder(store, ".new-");
         let room = room.map_err(|e| Problem::io("make a folder in", store, &e))?;

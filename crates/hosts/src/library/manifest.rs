@@ -26,9 +26,6 @@ pub struct DeclaredModule {
 
 impl ModuleManifest {
     /// Reads the manifest of a workspace; `None` if it has none.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn read(tree: &dyn FileTree) -> Result<Option<ModuleManifest>> {
         let shown = tree.display_path(FILE);
         let bytes = match tree.read(FILE) {

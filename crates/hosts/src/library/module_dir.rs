@@ -40,9 +40,6 @@ impl ModuleDir {
     }
 
     /// The content of a file of the module; `None` if it does not exist or `rel` leaves the module.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn read(&self, rel: &str) -> Result<Option<Arc<[u8]>>, Problem> {
         let Some(tree) = &self.tree else {
             return Ok(stock::read_file(&self.name, rel));
@@ -56,17 +53,11 @@ impl ModuleDir {
     }
 
     /// The names of the files directly in `dir`, sorted; the module's own folder is `""`.
-    ///
-    /// # Errors
-    /// The folder exists and cannot be read.
     pub fn list(&self, dir: &str) -> Result<Vec<String>, Problem> {
         self.children(dir, false)
     }
 
     /// The names of the folders directly in `dir`, sorted.
-    ///
-    /// # Errors
-    /// The folder exists and cannot be read.
     pub fn folders(&self, dir: &str) -> Result<Vec<String>, Problem> {
         self.children(dir, true)
     }

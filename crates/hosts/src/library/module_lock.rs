@@ -47,9 +47,6 @@ impl LockedModule {
 
 impl ModuleLock {
     /// Reads the file of a workspace. A missing file is an empty list.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn read(tree: &dyn FileTree) -> Result<ModuleLock> {
         let shown = tree.display_path(LOCK_FILE);
         let bytes = match tree.read(LOCK_FILE) {
@@ -83,9 +80,6 @@ impl ModuleLock {
     }
 
     /// Writes the file, unless it is the same.
-    ///
-    /// # Errors
-    /// It cannot be written.
     pub fn write(&self, root: &Path) -> Result<(), Problem> {
         let (path, text) = (root.join(LOCK_FILE), self.to_text());
         match file::read(&path) {

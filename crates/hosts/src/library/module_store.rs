@@ -112,9 +112,6 @@ impl ModuleStore {
     }
 
     /// Creates the folder of all installed modules.
-    ///
-    /// # Errors
-    /// It cannot be made.
     pub fn create_folder(&self) -> Result<PathBuf, Problem> {
         file::create_suil_folder(&self.root)?;
         let store = self.folder();

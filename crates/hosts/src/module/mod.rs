@@ -133,9 +133,6 @@ impl Module {
     }
 
     /// Compiles the schema and the code, for `suil validate`.
-    ///
-    /// # Errors
-    /// All problems of both.
     pub fn compile(&self) -> Result<()> {
         let mut problems = Problems::new();
         problems.extend(self.inner.schema().err().unwrap_or_default());
@@ -163,9 +160,6 @@ impl Module {
     }
 
     /// True if the module has `code/main.star`.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn has_code(&self) -> Result<bool> {
         Ok(self.inner.files.read(MAIN)?.is_some())
     }
@@ -199,9 +193,6 @@ impl Module {
 
     /// The problems in the data of a node that was never probed. Missing keys may still come from an OS layer, so they
     /// are not reported.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn check_partial_config(
         &self,
         slice: Option<&YamlValue>,
@@ -213,9 +204,6 @@ impl Module {
     }
 
     /// The same for plain data, in which a secret may be a string; for module tests.
-    ///
-    /// # Errors
-    /// As [`Module::config`].
     pub fn test_config(&self, slice: Option<&YamlValue>, header: &ModuleConfigHeader) -> Result<ModuleConfig> {
         let schema = self.inner.schema()?;
         let config = schema::check::check_test_config(&self.inner.name, schema.as_deref(), slice, header)?;
@@ -223,41 +211,26 @@ impl Module {
     }
 
     /// The schema as JSON Schema; `None` if the module has none.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn json_schema(&self) -> Result<Option<PlainValue>> {
         Ok(self.inner.schema()?.map(|schema| schema.to_json_schema()))
     }
 
     /// The fields of the module's data; `None` if it has no schema.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn fields(&self) -> Result<Option<Vec<ModuleField>>> {
         Ok(self.inner.schema()?.map(|schema| schema.list_fields()))
     }
 
     /// The schema of the module's slice in a data file; `None` if the module has none.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn layer_schema(&self) -> Result<Option<PlainValue>> {
         Ok(self.inner.schema()?.map(|schema| schema.to_layer_schema()))
     }
 
     /// The place in the schema that defines a key of the config; `None` if the schema has no such key.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn rule_place(&self, path: &[&str]) -> Result<Option<Place>> {
         Ok(self.inner.schema()?.and_then(|schema| schema.rule_place(path)))
     }
 
     /// The data with the default of each missing key. Without a schema, the data itself.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn add_defaults(&self, data: Option<&YamlValue>) -> Result<Option<YamlValue>> {
         Ok(match self.inner.schema()? {
             Some(schema) => schema.add_defaults(data),
@@ -266,9 +239,6 @@ impl Module {
     }
 
     /// The top-level keys of the schema.
-    ///
-    /// # Errors
-    /// The schema does not compile.
     pub fn keys(&self) -> Result<Vec<String>> {
         Ok(self.inner.schema()?.map(|schema| schema.fields.keys().cloned().collect()).unwrap_or_default())
     }
@@ -310,9 +280,6 @@ impl Module {
     }
 
     /// The facts that the module expects; an empty mapping if it has no `expected()`.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn expected(&self, config: &Arc<ModuleConfig>) -> Result<PlainValue> {
         match self.call_for_plain("expected", config, &[])? {
             PlainValue::Null => Ok(PlainValue::map()),
@@ -322,9 +289,6 @@ impl Module {
     }
 
     /// The operations that `deploy()` queues.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn deploy(&self, config: &Arc<ModuleConfig>, facts: &PlainValue, force: bool) -> Result<Vec<QueuedOperation>> {
         let (more, returns) = (&[facts.clone(), PlainValue::Bool(force)], StarlarkReturnType::Plain);
         let called = self.call(&StarlarkCall { function: "deploy", config, more, returns, is_traced: false })?;
@@ -334,9 +298,6 @@ impl Module {
     }
 
     /// The problems that `check()` returns; empty if the config is valid.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn check(&self, config: &Arc<ModuleConfig>, facts: &PlainValue) -> Result<Problems> {
         let found = match self.call_for_plain("check", config, std::slice::from_ref(facts))? {
             PlainValue::Null | PlainValue::Bool(true) => Vec::new(),
@@ -355,18 +316,12 @@ impl Module {
     }
 
     /// `sha256:` and the digest of all files that affect the module's behaviour.
-    ///
-    /// # Errors
-    /// A file of the module cannot be read.
     pub fn signature(&self) -> Result<String, Problem> {
         let digests = self.load_digests()?;
         Ok(self.inner.signature.get_or_init(|| signature::compute_signature(digests)).clone())
     }
 
     /// The paths of the files that affect the module's behaviour and differ in `other`.
-    ///
-    /// # Errors
-    /// A file of one of the modules cannot be read.
     pub fn differing_files(&self, other: &Module) -> Result<Vec<String>, Problem> {
         let (own, others) = (self.load_digests()?, other.load_digests()?);
         let paths: BTreeSet<&String> = own.keys().chain(others.keys()).collect();
@@ -379,9 +334,6 @@ impl Module {
     }
 
     /// The paths and SHA-256 digests of the files that the signature covers.
-    ///
-    /// # Errors
-    /// A file of the module cannot be read.
     pub fn digests(&self) -> Result<BTreeMap<String, String>, Problem> {
         let contents = self.load_digests()?;
         Ok(contents.iter().map(|(path, (_, sha256))| (path.clone(), sha256.clone())).collect_map())

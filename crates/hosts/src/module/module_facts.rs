@@ -41,9 +41,6 @@ impl Module {
     }
 
     /// The facts that `facts()` returns.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn declare_facts(&self, config: &Arc<ModuleConfig>) -> Result<Vec<DeclaredFact>> {
         if let Some(declared) = &config.declared {
             return Ok(declared.to_vec());
@@ -97,9 +94,6 @@ impl Module {
 
     /// Returns the config with the facts for `resources()`, under `suil.facts`. There they count as values of the
     /// config: a secret one is masked like any other. Without all facts, the config is not complete.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn add_facts(
         &self,
         config: ModuleConfig,

@@ -83,9 +83,6 @@ impl Module {
 
     /// Refuses resources and operations that depend on a masked part of the node's facts. `facts` is the argument with
     /// which `deploy()` has queued `queued`.
-    ///
-    /// # Errors
-    /// The first of them.
     pub fn refuse_masked_facts(
         &self,
         config: &ModuleConfig,

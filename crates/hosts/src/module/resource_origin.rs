@@ -88,9 +88,6 @@ impl std::fmt::Debug for ContentLine {
 
 impl Module {
     /// Makes the resources of [`Module::resources`] and records their origins.
-    ///
-    /// # Errors
-    /// As [`Module::resources`].
     pub fn trace_resources(&self, config: &Arc<ModuleConfig>) -> Result<TracedResources> {
         let returns = StarlarkReturnType::Resources;
         Ok(match self.call(&StarlarkCall { function: "resources", config, more: &[], returns, is_traced: true })? {

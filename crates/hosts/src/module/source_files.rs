@@ -72,9 +72,6 @@ pub struct SourceFiles {
 
 impl SourceFiles {
     /// The content of a file that a resource needs.
-    ///
-    /// # Errors
-    /// The file cannot be read.
     pub fn read(&self, found: DiskFile) -> std::io::Result<FileContent> {
         let streaming = (found.metadata.len() > HELD).then(|| self.streaming.lock());
         if let Some(known) = self.find_known(&found) {
@@ -92,9 +89,6 @@ impl SourceFiles {
     }
 
     /// The size and the digest of any file. A content that no resource has needed is not kept.
-    ///
-    /// # Errors
-    /// The file cannot be read.
     pub fn digest(&self, found: &DiskFile) -> std::io::Result<(u64, String)> {
         match self.find_known(found) {
             Some(content) => Ok((content.size(), content.sha256())),

@@ -42,9 +42,6 @@ const REST: Duration = Duration::from_millis(200);
 impl LocalCommand<'_> {
     /// Runs the command with /dev/null as stdin. It is terminated with its process group if its timeout passes or `end`
     /// is ready.
-    ///
-    /// # Errors
-    /// It cannot be started.
     pub async fn run(&self, end: impl Future<Output = ()>) -> std::io::Result<CommandResult> {
         let (reader, writer) = std::io::pipe()?;
         let mut reader = Receiver::from_owned_fd(reader.into())?;

@@ -81,9 +81,6 @@ pub type ModuleFilter = BTreeSet<String>;
 
 impl DesiredState {
     /// Validates the configs of a node's modules and runs `resources()` and `expected()`.
-    ///
-    /// # Errors
-    /// All problems of all modules.
     pub fn evaluate(
         entry: &NodeEntry,
         modules: &ModuleSet,
@@ -163,9 +160,6 @@ impl DesiredState {
     }
 
     /// The problems in the data of a node that was never probed, except those that an OS layer could solve.
-    ///
-    /// # Errors
-    /// A schema does not compile.
     pub fn data_problems(
         entry: &NodeEntry,
         modules: &ModuleSet,

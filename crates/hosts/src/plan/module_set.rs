@@ -72,9 +72,6 @@ impl ModuleSet {
     }
 
     /// Validates the config of a module on a node, and adds the configs and the facts that its code reads.
-    ///
-    /// # Errors
-    /// As [`Module::config`].
     pub fn build_config(
         &self,
         entry: &NodeEntry,
@@ -100,9 +97,6 @@ impl ModuleSet {
     }
 
     /// The config of a module on a node, with a placeholder for each secret.
-    ///
-    /// # Errors
-    /// As [`Module::config`].
     pub fn build_hidden_config(entry: &NodeEntry, module: &Module, ssh_user: &str) -> Result<ModuleConfig> {
         ModuleSet::hide_secrets(entry, module, &build_header(entry, ssh_user))
     }

@@ -167,9 +167,6 @@ pub enum UnknownImpact {
 }
 
 /// The resources of one module that differ.
-///
-/// # Errors
-/// The differences are unknown.
 pub fn compare_resources(
     module: &str,
     before: Option<NodeRevision>,

@@ -115,9 +115,6 @@ impl<'a> EvaluatedModules<'a> {
     }
 
     /// All resources in run order: the id with secrets masked, the module, and the place of the declaration.
-    ///
-    /// # Errors
-    /// The problems of the modules.
     pub fn list(&self, mask: &Mask) -> Result<Vec<(String, String, Option<Place>)>> {
         if !self.problems.is_empty() {
             return Err(self.problems.clone());

@@ -133,9 +133,6 @@ fn find_config_place(entry: &NodeEntry, module: &str, path: &[&str]) -> Option<P
 }
 
 /// Reads the layers of `modules`, one after the other.
-///
-/// # Errors
-/// As [`TerraformLayerRunner::read`].
 pub(super) async fn read_layers(
     runner: &HostRunner,
     entry: &NodeEntry,
@@ -145,9 +142,6 @@ pub(super) async fn read_layers(
 }
 
 /// Reads the deferred layers.
-///
-/// # Errors
-/// As [`TerraformLayerRunner::read`].
 pub(super) async fn read_deferred_layers(
     runner: &HostRunner,
     entry: &NodeEntry,

@@ -37,9 +37,6 @@ pub struct AdoptedNode {
 
 impl AdoptedNode {
     /// Chooses what of the answer becomes data, and adds it to the text of the node's file.
-    ///
-    /// # Errors
-    /// The file cannot be read, or the data of the node is invalid.
     pub fn build(workspace: &Workspace, name: &str, answer: &NodeAnswer) -> Result<AdoptedNode, Problems> {
         let path = workspace.node_file_path(name)?;
         let (old, is_new) = match file::read_text(&workspace.root().join(&path)) {

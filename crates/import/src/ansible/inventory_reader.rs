@@ -88,9 +88,6 @@ impl InventoryReader<'_> {
 
     /// Reads an inventory file, or all files of a folder and its subfolders. As Ansible does, it goes on after a file
     /// of a folder that is no inventory; that file is listed.
-    ///
-    /// # Errors
-    /// No file is an inventory with hosts, and one cannot be read.
     pub fn read(&mut self, path: &Path) -> Result<(), Problem> {
         if !path.is_dir() {
             return self.read_file(path);
@@ -307,9 +304,6 @@ impl InventoryReader<'_> {
     }
 
     /// Reads `group_vars` and `host_vars` of a folder. Files of unknown groups and hosts are listed as not taken over.
-    ///
-    /// # Errors
-    /// A folder cannot be read.
     pub fn read_variable_files(&mut self, folder: &Path) -> Result<VariableFiles, Problem> {
         let mut found = VariableFiles::default();
         for path in list_folder(&folder.join("group_vars")).unwrap_or_default().iter().filter(|_| self.is_dynamic) {

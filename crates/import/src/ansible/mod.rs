@@ -84,9 +84,6 @@ pub struct ImportOptions<'a> {
 }
 
 /// Converts an inventory. `find_recipients` is called only if there are passwords for vaults.
-///
-/// # Errors
-/// The inventory cannot be read or has no hosts, or a vault cannot be decrypted.
 pub fn import_inventory(
     options: &ImportOptions,
     find_recipients: impl FnOnce() -> Result<Recipients, Problems>,

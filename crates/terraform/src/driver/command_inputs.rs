@@ -143,9 +143,6 @@ fn names_saved_plan(folder: &Path, words: &[OsString]) -> bool {
 impl WorkingFolder {
     /// Makes `command` use this folder and its settings. Returns the arguments, and private files that they name, which
     /// are removed when they are dropped.
-    ///
-    /// # Errors
-    /// A secret cannot be decrypted, or a private file cannot be written.
     pub(super) fn prepare(
         &self,
         command: &mut Command,

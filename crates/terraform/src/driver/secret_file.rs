@@ -10,8 +10,6 @@ pub struct SecretFile {
 }
 
 impl SecretFile {
-    /// # Errors
-    /// The file cannot be written.
     pub fn write(json: &str, memory_folders: &[PathBuf]) -> Result<SecretFile, Problem> {
         let folder = PrivateFolder::new(memory_folders)?;
         Ok(SecretFile { path: folder.write("secrets.tfvars.json", json.as_bytes())?, _folder: folder })

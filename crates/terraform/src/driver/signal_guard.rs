@@ -12,9 +12,6 @@ pub struct SignalGuard {
 
 impl SignalGuard {
     /// Installs the signal handlers.
-    ///
-    /// # Errors
-    /// The signal handlers cannot be installed.
     pub fn install() -> Result<SignalGuard, Problem> {
         let failed = |e: &std::io::Error| Problem::new(format!("cannot listen for signals: {e}"));
         let runtime = tokio::runtime::Builder::new_multi_thread().worker_threads(1).enable_all().build();

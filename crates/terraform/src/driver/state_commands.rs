@@ -26,18 +26,12 @@ struct StateChange<'a> {
 
 impl TerraformTool {
     /// Initialises a folder without showing the output. `whose` names the layer for messages.
-    ///
-    /// # Errors
-    /// Terraform fails, or cannot be started.
     pub fn initialise(&self, at: &WorkingFolder, whose: &str) -> Result<(), Problem> {
         let arguments = ["init", "-input=false", "-no-color"];
         self.check_success(&arguments, whose, self.capture_init(at, &arguments)?).map(drop)
     }
 
     /// Reads a state; empty if it does not exist.
-    ///
-    /// # Errors
-    /// As [`TerraformTool::initialise`].
     pub fn pull(&self, at: &WorkingFolder, whose: &str) -> Result<Vec<u8>, Problem> {
         if !self.has_workspace(at) {
             return Ok(Vec::new());
@@ -48,9 +42,6 @@ impl TerraformTool {
     /// Replaces a state. It is passed through a pipe, so that no copy of it is written to a file. Terraform refuses it
     /// if the existing state has another lineage, or a serial that is not lower. The command is completed unless
     /// `cancellation` is requested twice.
-    ///
-    /// # Errors
-    /// As [`TerraformTool::initialise`].
     pub fn push(
         &self,
         at: &WorkingFolder,
@@ -64,9 +55,6 @@ impl TerraformTool {
 
     /// Runs a command that changes a state. Terraform is interrupted at the first request of `cancellation`, and killed
     /// at the second.
-    ///
-    /// # Errors
-    /// As [`TerraformTool::initialise`].
     pub fn change(
         &self,
         at: &WorkingFolder,

@@ -52,9 +52,6 @@ impl StoredBackend {
     }
 
     /// Prepares the data folder `data` for a local backend with empty states. Returns the code of this backend.
-    ///
-    /// # Errors
-    /// The folder cannot be written.
     pub fn write_empty(data: &Path) -> Result<String, Problem> {
         // Writing the record saves an `init`, which would check all providers again.
         let states = data.join("states").display().to_string();

@@ -124,9 +124,6 @@ impl TerraformTool {
     }
 
     /// Runs a script in `folder` in the same way. Here, the program is a shell.
-    ///
-    /// # Errors
-    /// As [`TerraformTool::start`].
     pub fn script(
         &self,
         folder: &Path,

@@ -32,9 +32,6 @@ impl TerraformTool {
 
     /// Replaces suil by the program, so that terminal, signals and exit status are the program's own. If the program gets
     /// secrets in private files, suil waits for it instead, and removes them.
-    ///
-    /// # Errors
-    /// It cannot be started.
     pub fn exec(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Result<ExitStatus, Problem> {
         let (mut command, files) = self.command(at, arguments)?;
         if !files.is_empty() {
@@ -45,9 +42,6 @@ impl TerraformTool {
     }
 
     /// Runs it in suil's terminal, and waits for its end even after Ctrl-C.
-    ///
-    /// # Errors
-    /// It cannot be started.
     pub fn run_in_terminal(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Result<ExitStatus, Problem> {
         let (command, _files) = self.command(at, arguments)?;
         self.wait(command).map(|exit| exit.status)
@@ -78,9 +72,6 @@ impl TerraformTool {
     }
 
     /// The same for `init`, without creating the workspace where the backend allows that.
-    ///
-    /// # Errors
-    /// As [`TerraformTool::capture`].
     pub fn capture_init(&self, at: &WorkingFolder, arguments: &[impl AsRef<OsStr>]) -> Result<CapturedOutput, Problem> {
         if at.named_workspace().is_some() {
             let in_default = self.capture(&at.in_default_workspace(), arguments)?;

@@ -84,9 +84,6 @@ impl GitAnswer {
 }
 
 /// The files among `untracked` that count as changes: git does not ignore them, and Terraform did not write them.
-///
-/// # Errors
-/// Git failed.
 pub fn list_new_files<'a>(git: &GitRepository, untracked: impl Iterator<Item = &'a str>) -> Result<Vec<GitChange>> {
     Ok(git.unignored(untracked.filter(|path| !is_written_by_terraform(stack_key::file_name(path))))?)
 }
@@ -120,9 +117,6 @@ impl GitCache {
 
     /// Lists the tree again. With `whole`, it has the stamps of all files, which are needed to know what changed;
     /// otherwise only of those that affect the graph.
-    ///
-    /// # Errors
-    /// A folder cannot be listed.
     pub fn list(&mut self, root: &Path, whole: bool) -> Result<(TreeListing, ListingChanges)> {
         let (listing, output) = (std::mem::take(&mut self.listing), Some(self.output.as_str()));
         listing.refresh(root, output, super::graph_scan::choose_stamp_filter(whole))
@@ -130,9 +124,6 @@ impl GitCache {
 
     /// Asks git about the changed files and updates the answer; `None` if a change may affect git's answers about other
     /// files, or if there are too many.
-    ///
-    /// # Errors
-    /// Git cannot compare.
     pub fn update(
         &mut self,
         git: &GitRepository,

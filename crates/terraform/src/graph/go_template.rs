@@ -42,9 +42,6 @@ pub fn render(text: &str, fields: &GoTemplateFields) -> Result<String, String> {
 }
 
 /// Checks a template without knowing its fields.
-///
-/// # Errors
-/// As [`render`].
 pub fn check(text: &str) -> Result<(), String> {
     if !is_template(text) {
         return Ok(());

@@ -44,9 +44,6 @@ pub fn choose_stamp_filter(whole: bool) -> StampFilter<'static> {
 }
 
 /// Builds the graph of the listed files and symlinks.
-///
-/// # Errors
-/// All problems in the configuration, with their places.
 pub fn scan_tree(
     files: TreeReader,
     listing: &TreeListing,
@@ -60,9 +57,6 @@ pub fn scan_tree(
 }
 
 /// Builds the graph of a tree whose root configuration has been read.
-///
-/// # Errors
-/// As [`scan_tree`].
 pub fn scan_opened_tree(tree: ScannedTree, layers: &LayerTree) -> Result<Graph> {
     let mut found = ScanFindings::default();
     let stacks = ScannedStacks::find(&tree, layers, &mut found)?;

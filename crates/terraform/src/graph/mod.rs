@@ -122,9 +122,6 @@ pub fn scan(root: &Path, repo: &str) -> Result<Graph> {
 
 /// Lists the tree at `root`. This is the first half of a scan, which does not need the name of the repository. With
 /// `whole`, the stamps of all files are read, otherwise only of those that affect the graph.
-///
-/// # Errors
-/// A folder cannot be listed.
 pub fn list_files(root: &Path, options: &TreeOptions, whole: bool) -> Result<TreeListing> {
     let output = options.output.to_str();
     TreeListing::of_disk(root, output, graph_scan::choose_stamp_filter(whole))
@@ -153,9 +150,6 @@ impl ScanStart {
 }
 
 /// The second half of a scan: builds the graph of the listed files, or returns the cached one if nothing has changed.
-///
-/// # Errors
-/// All problems in the configuration.
 pub fn scan_listing(
     root: &Path,
     repo: &str,

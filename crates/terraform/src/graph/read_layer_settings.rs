@@ -10,9 +10,6 @@ use std::path::Path;
 use suil_base::core::{Problem, Problems, Result, file};
 
 /// The settings for each start of Terraform. `outer` are settings of the backend from outside the tree.
-///
-/// # Errors
-/// A file cannot be read, or is invalid.
 pub fn read_layer_settings(layer: &StackLayer, outer: &[String]) -> Result<LayerSettings> {
     let stack = read_layer_stack(layer)?;
     let inputs = stack.to_command_inputs(&layer.root, &layer.output, outer)?;
@@ -21,9 +18,6 @@ pub fn read_layer_settings(layer: &StackLayer, outer: &[String]) -> Result<Layer
 
 /// The stack of a layer, with the settings in `stackorder.yaml`, and in `.stackorder.yaml` of the stack and of the layer. It
 /// has nothing that only a scan finds, such as the place of its state.
-///
-/// # Errors
-/// A file cannot be read, or is invalid.
 pub fn read_layer_stack(layer: &StackLayer) -> Result<Stack> {
     let read = |path: &Path| match file::read(path) {
         Err(e) if e.kind() == ErrorKind::NotFound => Ok(None),

@@ -52,9 +52,6 @@ impl ScanCache {
     }
 
     /// Adds a file that affects the graph, and returns the digest of its content, which is read if necessary.
-    ///
-    /// # Errors
-    /// The file cannot be read.
     pub fn record_file(&self, files: &TreeReader, listing: &TreeListing, path: &str) -> std::io::Result<Arc<str>> {
         if let Some((_, digest)) = self.lock_scanned_files().files.get(path) {
             return Ok(digest.clone());
@@ -77,9 +74,6 @@ impl ScanCache {
     }
 
     /// The content of a file that affects the graph.
-    ///
-    /// # Errors
-    /// The file cannot be read.
     pub fn read(&self, files: &TreeReader, listing: &TreeListing, path: &str) -> std::io::Result<Vec<u8>> {
         // The stamp is read first, so that the next scan notices a change in between.
         let stamp = ScanCache::mark(files, listing, path);

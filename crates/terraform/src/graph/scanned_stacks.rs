@@ -25,9 +25,6 @@ pub struct ScannedStacks {
 
 impl ScannedStacks {
     /// Finds all stacks, and renders the layers.
-    ///
-    /// # Errors
-    /// The tree has layers, and their settings cannot be read.
     pub fn find(tree: &ScannedTree, layers: &LayerTree, found: &mut ScanFindings) -> Result<ScannedStacks> {
         let layered = layer_scan::find_layered_stacks(tree.listing, &layers.context.options);
         if !layered.is_empty() {

@@ -31,9 +31,6 @@ pub struct ScannedTree<'a> {
 
 impl<'a> ScannedTree<'a> {
     /// Reads the root configuration.
-    ///
-    /// # Errors
-    /// All problems in it.
     pub fn open(
         files: TreeReader<'a>,
         listing: &'a TreeListing,
@@ -71,9 +68,6 @@ impl<'a> ScannedTree<'a> {
     }
 
     /// The configuration in a folder; empty if it has none.
-    ///
-    /// # Errors
-    /// All problems in it.
     pub fn read_stack_config(&self, folder: &str) -> Result<StackConfig> {
         let path = join_path(folder, config::STACK_FILE);
         if self.listing.file(&path).is_none() {

@@ -215,9 +215,6 @@ fn set_provider(read: &RemoteStateRef, codes: &[Option<&TerraformFolder>]) -> Re
 impl StateRead {
     /// The state that the block reads in a workspace of its stack, whose code runs in `folder`; `None` if no stack of
     /// the tree can have it.
-    ///
-    /// # Errors
-    /// The state is unknown.
     pub fn resolve(
         &self,
         tree: &ScannedTree,

@@ -64,9 +64,6 @@ fn parse_place(uri: &str) -> Option<StateLocation> {
 
 impl StateUsers {
     /// Searches the files on the disk.
-    ///
-    /// # Errors
-    /// A folder cannot be listed, or a configuration file beside code is invalid.
     pub fn of_disk(query: &StateUserQuery) -> Result<StateUsers> {
         let listing = super::list_files(query.root, query.options, false)?;
         let context = super::create_keyless_context(query.root, query.options);
@@ -82,9 +79,6 @@ impl StateUsers {
     }
 
     /// Searches the files of a revision.
-    ///
-    /// # Errors
-    /// As [`StateUsers::of_disk`].
     pub fn of_revision(query: &StateUserQuery, tree: &Arc<dyn FileTree>) -> Result<StateUsers> {
         let listing = TreeListing::of_tree(&**tree)?;
         let context = super::create_keyless_context(query.root, query.options).of_revision(Arc::clone(tree));

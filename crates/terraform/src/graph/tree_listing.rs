@@ -84,9 +84,6 @@ impl TreeListing {
     }
 
     /// Lists a tree, which may be a revision.
-    ///
-    /// # Errors
-    /// A folder cannot be listed.
     pub fn of_tree(tree: &dyn FileTree) -> Result<TreeListing> {
         let mut listing = TreeListing::default();
         let mut open = VecDeque::from([String::new()]);
@@ -107,18 +104,12 @@ impl TreeListing {
 
     /// Lists the tree at `root`, on up to 8 threads. Symlinks are not followed, a folder named `output` is left out,
     /// and `filter` selects the files whose stamps are needed.
-    ///
-    /// # Errors
-    /// All folders that cannot be listed.
     pub fn of_disk(root: &Path, output: Option<&str>, filter: StampFilter) -> Result<TreeListing> {
         list_folders(root, vec![String::new()], output, filter)
     }
 
     /// Lists the tree at `root` again. Folders with the same stamp are not read again. Returns what may have changed
     /// since, if both listings have the stamps of all files.
-    ///
-    /// # Errors
-    /// All folders that cannot be listed.
     pub fn refresh(
         mut self,
         root: &Path,
@@ -403,9 +394,6 @@ pub enum TreeReader<'a> {
 
 impl TreeReader<'_> {
     /// The content of a file.
-    ///
-    /// # Errors
-    /// The file does not exist, or cannot be read.
     pub fn read(&self, path: &str) -> io::Result<Vec<u8>> {
         match self {
             TreeReader::Disk(root) => file::read(&root.join(path)),

@@ -36,25 +36,16 @@ impl LayerSettingsReader {
     }
 
     /// The settings of a layer.
-    ///
-    /// # Errors
-    /// Its configuration cannot be read.
     pub fn read(&self, layer: &StackLayer) -> Result<LayerSettings> {
         (self.0)(layer)
     }
 
     /// The folder of a rendered layer, with its data, workspace and settings.
-    ///
-    /// # Errors
-    /// The configuration of the layer cannot be read.
     pub fn working_folder(&self, layer: &StackLayer) -> Result<WorkingFolder> {
         self.working_folder_with(layer, &layer.output, &list_code(&layer.output))
     }
 
     /// The same for `folder`, which contains a copy of the layer's backend. `code` are the names and texts of files.
-    ///
-    /// # Errors
-    /// As [`LayerSettingsReader::working_folder`].
     pub fn working_folder_with(
         &self,
         layer: &StackLayer,

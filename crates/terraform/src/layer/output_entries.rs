@@ -25,9 +25,6 @@ pub enum OutputEntry {
 }
 
 /// Collects the parts of a layer: templates and code of all stacks, of the stack, its base and the layer.
-///
-/// # Errors
-/// All problems: the stack has no base, or files cannot be read.
 pub fn collect_entries(context: &RenderContext, layer: &StackLayer) -> Result<OutputEntries> {
     let mut pieces = OutputEntries::new();
     let mut problems = Problems::new();

@@ -16,9 +16,6 @@ pub struct OutputFile {
 }
 
 /// Reads all files that a render would write.
-///
-/// # Errors
-/// All files that cannot be read.
 pub fn collect_output_files(context: &RenderContext, entries: &OutputEntries) -> Result<OutputFiles> {
     let mut walk = OutputFileReader { context, files: OutputFiles::new(), problems: Problems::new() };
     for (name, piece) in entries {

@@ -174,9 +174,6 @@ impl RenderContext {
 
     /// The variables in a layer's plain files, decrypted, for `variable()` in templates of other layers; and whether
     /// there was an envelope.
-    ///
-    /// # Errors
-    /// A file cannot be read, or an envelope cannot be decrypted.
     pub fn plain_variables(&self, layer: &StackLayer) -> Result<OpenedVariables> {
         if let Some(found) = self.plain.lock().get(&layer.path) {
             return found.clone();

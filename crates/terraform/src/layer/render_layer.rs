@@ -48,9 +48,6 @@ pub fn render_layer(context: &Arc<RenderContext>, layer: &StackLayer) -> Result<
 }
 
 /// The same. `notes` records the lookups of its templates, also if the render fails.
-///
-/// # Errors
-/// As [`render_layer`].
 pub fn render_layer_with_notes(
     context: &Arc<RenderContext>,
     layer: &StackLayer,
@@ -75,9 +72,6 @@ pub fn render_layer_with_notes(
 
 /// Renders a layer of a revision to the private folder `folder`. Terraform's files in it are kept, and so are symlinks,
 /// unless a file has the same name. Returns the variables that Terraform will refuse.
-///
-/// # Errors
-/// As [`render_layer`].
 pub fn render_layer_into(context: &Arc<RenderContext>, layer: &StackLayer, folder: &Path) -> Result<Problems> {
     let BuiltLayer { entries: pieces, refused, .. } = build_layer(context, layer)?;
     output_folder::fill_private_folder(folder, &output_files::collect_output_files(context, &pieces)?)?;
@@ -85,9 +79,6 @@ pub fn render_layer_into(context: &Arc<RenderContext>, layer: &StackLayer, folde
 }
 
 /// Builds the content of the output folder without writing it.
-///
-/// # Errors
-/// As [`render_layer`].
 pub fn build_layer(context: &Arc<RenderContext>, layer: &StackLayer) -> Result<BuiltLayer> {
     build_layer_with_notes(context, layer, &Arc::default())
 }

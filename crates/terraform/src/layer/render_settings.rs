@@ -28,9 +28,6 @@ pub struct RenderSettings {
 
 impl RenderSettings {
     /// Reads the content of the file; an empty one has no settings.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn read(shown: &Path, bytes: &[u8]) -> Result<RenderSettings> {
         let Some(value) = settings_reader::load_mapping(shown, bytes)? else { return Ok(RenderSettings::default()) };
         let mut problems = Problems::new();

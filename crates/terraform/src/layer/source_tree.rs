@@ -96,9 +96,6 @@ impl SourceTree {
     }
 
     /// The rendering settings of the tree.
-    ///
-    /// # Errors
-    /// The settings file cannot be read, or is invalid.
     pub fn settings(&self) -> Result<RenderSettings> {
         let read = || {
             let path = self.root.join(render_settings::FILE);
@@ -154,9 +151,6 @@ impl SourceTree {
     }
 
     /// The path with all symlinks resolved, if it is below the root.
-    ///
-    /// # Errors
-    /// The path does not exist.
     pub fn real_path(&self, path: &Path) -> std::io::Result<PathBuf> {
         match &self.revision {
             None => path.canonicalize(),
@@ -176,9 +170,6 @@ impl SourceTree {
     }
 
     /// The content of a file.
-    ///
-    /// # Errors
-    /// It cannot be read.
     pub fn bytes(&self, path: &Path) -> std::io::Result<Vec<u8>> {
         match &self.revision {
             None => file::read(&self.resolve(path)?),
@@ -234,9 +225,6 @@ impl SourceTree {
     }
 
     /// The content of a folder, in the order of code points; empty if it does not exist.
-    ///
-    /// # Errors
-    /// It cannot be listed.
     pub fn folder(&self, path: &Path) -> Result<Arc<Vec<SourceEntry>>> {
         self.folders.get(path, || Ok(Arc::new(self.list(path).map_err(|e| self.io_problem("list", path, &e))?)))
     }

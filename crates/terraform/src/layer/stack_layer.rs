@@ -59,9 +59,6 @@ impl StackLayer {
     }
 
     /// The same in the files of a run, which may be those of a revision.
-    ///
-    /// # Errors
-    /// As [`StackLayer::find`].
     pub fn find_in(context: &RenderContext, path: &Path) -> Result<StackLayer, Problem> {
         StackLayer::find_with(path, &context.options, |path| context.sources.is_folder(path))
     }
@@ -97,9 +94,6 @@ impl StackLayer {
     }
 
     /// Another layer of the tree, which need not exist.
-    ///
-    /// # Errors
-    /// Its environment does not exist, or a name is invalid.
     pub fn other_layer(
         &self,
         stack: Option<&str>,

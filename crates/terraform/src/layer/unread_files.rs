@@ -7,9 +7,6 @@ use std::path::{Path, PathBuf};
 use suil_base::core::{Problem, Problems, Result};
 
 /// Warns of all files around a layer that look like its input but are not read.
-///
-/// # Errors
-/// A folder cannot be listed.
 pub fn warn_unread_files(context: &RenderContext, layer: &StackLayer) -> Result<Problems> {
     let warning = |(path, help): (PathBuf, String)| {
         Problem::warning(format!("`{}` is never read", layer.display_path(&path))).help(help)
@@ -33,9 +30,6 @@ pub(crate) fn check_own_variable_files(context: &RenderContext, layer: &StackLay
 }
 
 /// The files around a layer that look like its input but are not read, each with a hint at what is read.
-///
-/// # Errors
-/// A folder cannot be listed.
 pub fn find_unread_files(context: &RenderContext, layer: &StackLayer) -> Result<Vec<(PathBuf, String)>> {
     let mut found = Vec::new();
     let mut look = |folder: &Path, help: &str, odd: &dyn Fn(&str) -> bool| -> Result<()> {

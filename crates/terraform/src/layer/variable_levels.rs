@@ -38,17 +38,11 @@ impl TemplateOrigin {
 }
 
 /// The variables in the plain files of all levels, merged but not decrypted.
-///
-/// # Errors
-/// All files that cannot be read.
 pub fn merge_plain_files(context: &RenderContext, layer: &StackLayer) -> Result<LayerVariables> {
     merge_levels(context, layer, |_| Vec::new())
 }
 
 /// The variables of all levels: for each origin, first the plain files, then the rendered templates.
-///
-/// # Errors
-/// All files that cannot be read.
 pub fn merge_levels(
     context: &RenderContext,
     layer: &StackLayer,

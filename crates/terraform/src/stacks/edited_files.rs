@@ -23,9 +23,6 @@ pub(super) enum FileUse {
 
 impl TerraformSession<'_> {
     /// Returns the problem if a user has changed an input since the plan.
-    ///
-    /// # Errors
-    /// A file cannot be read.
     pub(super) fn find_edit(&self, metadata: &PlanMetadata, usage: FileUse) -> Result<Option<Problem>, Problem> {
         if metadata.settings.as_ref().is_some_and(|planned| {
             *planned != self.stack.digest_settings(self.environment, &metadata.ephemeral_variables)
@@ -58,9 +55,6 @@ impl TerraformSession<'_> {
     }
 
     /// Reads the sources of a layer. `None` for other stacks.
-    ///
-    /// # Errors
-    /// A file cannot be read.
     pub(super) fn read_sources(&self) -> Result<Option<FileDigests>, Problem> {
         self.stack.find_source_places(self.environment).map(|places| Ok(places.read()?.files)).transpose()
     }

@@ -68,9 +68,6 @@ impl FolderOverlay {
     }
 
     /// Writes a file to a changeable folder, replacing a symlink with its name.
-    ///
-    /// # Errors
-    /// It cannot be written.
     pub fn put(folder: &Path, name: &str, text: &str) -> Result<(), Problem> {
         let path = folder.join(name);
         let _ = fs::remove_file(&path);

@@ -40,9 +40,6 @@ pub struct InitRequirements {
 
 impl InitRequirements {
     /// Reads the code of a stack and of its local modules.
-    ///
-    /// # Errors
-    /// A file cannot be read.
     pub fn read(stack: &TerraformStack) -> Result<InitRequirements, Problem> {
         let mut needs = InitRequirements::default();
         let mut lines: Vec<String> = stack.inputs.backend.clone();
@@ -87,9 +84,6 @@ impl InitRequirements {
     }
 
     /// Records that `init` succeeded.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn remember(&self, stack: &TerraformStack) -> Result<(), Problem> {
         let data = stack.data_folder();
         fs::create_dir_all(&data).map_err(|e| Problem::io("make folder", &data, &e))?;
@@ -111,9 +105,6 @@ impl InitRequirements {
 
     /// Waits until `init` may run: alone in its folder, and alone with the plugin cache unless that already has all
     /// providers.
-    ///
-    /// # Errors
-    /// A lock cannot be taken.
     pub fn lock(&self, environment: &StackEnvironment, stack: &TerraformStack) -> Result<InitLock, Problem> {
         let folder = lock_folder(environment, "init", &stack.tree_folder(environment), LockMode::Exclusive)?;
         let cache = match self.providers.is_empty() && !self.far {
@@ -162,9 +153,6 @@ pub(super) fn lock_folder(
 }
 
 /// Reads the files of Terraform code directly in a folder.
-///
-/// # Errors
-/// The folder or a file cannot be read.
 pub fn read_code(folder: &Path) -> Result<Vec<(PathBuf, InitInputs)>, Problem> {
     let read = |path: PathBuf| {
         let text = file::read_text(&path).map_err(|e| Problem::io("read", &path, &e))?;

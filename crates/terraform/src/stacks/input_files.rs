@@ -37,9 +37,6 @@ pub struct InputFiles {
 impl InputPlaces {
     /// Reads all files, except states and the results of `init`. A missing part counts as absent. Folders behind symlinks
     /// are included if they are below the root.
-    ///
-    /// # Errors
-    /// A file or folder cannot be read.
     pub fn read(&self) -> Result<InputFiles, Problem> {
         read_inputs(&self.root, &self.parts, &self.foreign)
     }

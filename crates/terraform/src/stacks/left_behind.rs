@@ -60,9 +60,6 @@ impl LeftBehindStack {
 }
 
 /// The stacks of the graph, among those that `is_meant` accepts. A stack without a record is unknown, and is not listed.
-///
-/// # Errors
-/// The store or a file cannot be read.
 pub fn list_unapplied_stacks(
     environment: &StackEnvironment,
     graph: &Graph,
@@ -141,9 +138,6 @@ impl InputComparison<'_> {
 }
 
 /// The removed stacks that were applied, and that `destroy --removed` would destroy.
-///
-/// # Errors
-/// The store, git, or code of the tree cannot be read.
 pub fn list_undestroyed_stacks(environment: &StackEnvironment, store: &dyn Store) -> Result<Vec<LeftBehindStack>> {
     let mut removed = Vec::new();
     for stack in list_removed(store, &environment.repo)? {
@@ -161,9 +155,6 @@ pub fn list_undestroyed_stacks(environment: &StackEnvironment, store: &dyn Store
 
 /// The stacks that were removed before this store could see them: by recent commits, or with one of the `named` keys or folders.
 /// They may have been destroyed by another clone.
-///
-/// # Errors
-/// The store or git cannot be read.
 pub fn list_unseen_removals(
     environment: &StackEnvironment,
     graph: &Graph,

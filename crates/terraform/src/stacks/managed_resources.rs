@@ -53,9 +53,6 @@ struct TreeStates {
 
 impl StackRun<'_> {
     /// Skips removed stacks whose resources also belong to a stack of the tree.
-    ///
-    /// # Errors
-    /// A plan file cannot be removed.
     pub(super) fn skip_stacks_managed_elsewhere(&self) -> Result<(), Problem> {
         let is_due = |at: &usize| {
             self.run.mode == StackRunMode::Destroy

@@ -84,8 +84,6 @@ impl<'a> NewerWorkFinder<'a> {
         NewerWorkFinder { reader, graph, store, main_changes: OnceCell::new() }
     }
 
-    /// # Errors
-    /// The store cannot be read.
     pub fn find(&self, planned: PlannedStack<'_>) -> Result<NewerWork, Problem> {
         // A pull request has its own rule for this.
         let Some(checkout) = self.reader.checkout.as_ref().filter(|_| self.reader.environment.job.is_none()) else {

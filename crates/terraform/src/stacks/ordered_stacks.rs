@@ -40,9 +40,6 @@ impl OrderedStacks {
     }
 
     /// The same, with `unit` preparing each stack.
-    ///
-    /// # Errors
-    /// As [`OrderedStacks::new`].
     pub fn from_stacks(
         graph: &Graph,
         chosen: Vec<SelectedStack>,

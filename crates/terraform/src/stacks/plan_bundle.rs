@@ -42,9 +42,6 @@ pub fn write_plan_bundle(plan: &PlanFiles, to: &Path) -> Result<(), Problem> {
 }
 
 /// Reads an archive into the files of a plan. `sha` is the commit for which it will be applied.
-///
-/// # Errors
-/// The archive is damaged or belongs to another stack, or a file cannot be written.
 pub fn read_plan_bundle(from: impl Read, plan: &PlanFiles, stack: &str, sha: &str) -> Result<(), Problem> {
     let damaged =
         |what: &str| Problem::new(format!("the plan of stack `{stack}` is damaged: {what}")).help("plan it again");

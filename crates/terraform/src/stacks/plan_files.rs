@@ -91,9 +91,6 @@ pub(super) struct RunPlanFiles {
 
 impl RunPlanFiles {
     /// The metadata of the plan, and its files: those of this run, or else the shared ones.
-    ///
-    /// # Errors
-    /// The metadata exists and cannot be read.
     pub fn find(&self) -> Result<Option<(&PlanFiles, PlanMetadata)>, Problem> {
         match self.own.read()? {
             Some(metadata) => Ok(Some((&self.own, metadata))),
@@ -102,9 +99,6 @@ impl RunPlanFiles {
     }
 
     /// Removes the plan. The shared files are kept if they were made after `until`.
-    ///
-    /// # Errors
-    /// A file cannot be removed.
     pub fn discard(&self, until: DateTime<Utc>) -> Result<(), Problem> {
         // A plan from the same second may be the earlier one.
         if self.shared.read().ok().flatten().is_none_or(|metadata| metadata.made <= clock::format_timestamp(until)) {
@@ -181,9 +175,6 @@ impl PlanFiles {
     }
 
     /// Creates that file for its owner alone, since Terraform would let everyone read it.
-    ///
-    /// # Errors
-    /// It cannot be created.
     pub(super) fn create_temporary_plan(&self) -> Result<PathBuf, Problem> {
         let path = self.temporary_plan();
         file::write_unsynced(&path, b"", 0o600).map(|()| path)
@@ -203,9 +194,6 @@ impl PlanFiles {
 
     /// Creates the folder, readable only by its owner. An existing folder does not change, and neither does an existing
     /// plan until the new one is complete.
-    ///
-    /// # Errors
-    /// The folder cannot be created.
     pub fn prepare(&self) -> Result<(), Problem> {
         // An existing folder may have files of the user.
         let is_new = !self.folder.exists();
@@ -220,9 +208,6 @@ impl PlanFiles {
 
     /// Replaces the plan file and its metadata. The metadata is written last: without it, there is no plan.
     /// `written` is the archive of the files that the plan wrote, or empty.
-    ///
-    /// # Errors
-    /// A file cannot be read or written.
     pub fn commit(&self, metadata: &mut PlanMetadata, json: &[u8], written: &[u8]) -> Result<(), Problem> {
         let (aside, plan) = (self.temporary_plan(), self.plan());
         // From here to the end there is no plan, so a killed process leaves neither the old one nor a part of the new
@@ -255,9 +240,6 @@ impl PlanFiles {
     }
 
     /// Copies the plan to the files of `to`, replacing the plan there. Later changes of one do not affect the other.
-    ///
-    /// # Errors
-    /// A file cannot be read or written.
     pub fn copy_to(&self, to: &PlanFiles, metadata: &PlanMetadata) -> Result<(), Problem> {
         to.prepare()?;
         remove_if_exists(&to.metadata())?;
@@ -274,9 +256,6 @@ impl PlanFiles {
     }
 
     /// The metadata of the plan, if there is one.
-    ///
-    /// # Errors
-    /// The metadata exists and cannot be read.
     pub fn read(&self) -> Result<Option<PlanMetadata>, Problem> {
         let path = self.metadata();
         let bytes = match file::read(&path) {
@@ -292,9 +271,6 @@ impl PlanFiles {
     }
 
     /// True if the plan file matches the metadata.
-    ///
-    /// # Errors
-    /// The plan file exists and cannot be read.
     pub fn is_whole(&self, metadata: &PlanMetadata) -> Result<bool, Problem> {
         let path = self.plan();
         match File::open(&path).and_then(digest::sha256_reader) {
@@ -310,9 +286,6 @@ impl PlanFiles {
     }
 
     /// Removes all files of the plan, beginning with the metadata.
-    ///
-    /// # Errors
-    /// One of them cannot be removed.
     pub fn remove(&self) -> Result<(), Problem> {
         [self.metadata(), self.json(), self.written(), self.plan(), self.temporary_plan()]
             .iter()

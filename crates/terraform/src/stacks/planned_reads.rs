@@ -71,9 +71,6 @@ impl TerraformSession<'_> {
 impl StackRun<'_> {
     /// Records what the plans have shown to later runs. Returns true if a stack reads another stack of this run, and was planned without
     /// knowing that.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn record_planned_reads(&self) -> Result<bool, Problem> {
         let mut has_wrong_order = false;
         // The store of a job ends with that job.

@@ -26,9 +26,6 @@ pub struct PluginCache {
 
 impl PluginCache {
     /// Creates the cache for one `init` of the code in `folder`, inside its data folder, and returns its path.
-    ///
-    /// # Errors
-    /// It cannot be created.
     pub(super) fn lend(&self, folder: &Path, data: &Path) -> Result<PathBuf, Problem> {
         let own = to_own_cache(data);
         // Without the shared cache, each stack keeps its own providers.

@@ -20,9 +20,6 @@ pub(super) struct PreparedFolder {
 
 impl TerraformSession<'_> {
     /// Runs `init` if it is needed, or with `upgrades` in any case.
-    ///
-    /// # Errors
-    /// A variable file is missing, or Terraform failed.
     pub(super) fn prepare(
         &self,
         purpose: TerraformPurpose,

@@ -34,9 +34,6 @@ pub struct RemovalCheck {
 }
 
 /// Checks whether these stacks were removed.
-///
-/// # Errors
-/// The store, git, or code of the tree cannot be read.
 pub fn check_removal(environment: &StackEnvironment, store: &dyn Store, known: &[KnownStack]) -> Result<RemovalCheck> {
     let places: Vec<_> = known.iter().map(|seen| (seen.key.clone(), seen.state.clone())).collect();
     let mut check = RemovalCheck {
@@ -222,9 +219,6 @@ fn find_newer_commit(
 
 /// The stacks among `keys` that had been removed when `run` began to destroy them, and exist again: one problem for
 /// each.
-///
-/// # Errors
-/// `git` is not installed.
 pub fn check_returned(environment: &StackEnvironment, run: &StackRunRow, keys: &[String]) -> Result<Problems, Problem> {
     let (Some(then), Some(head)) = (&run.commit, &environment.sha) else { return Ok(Problems::new()) };
     let Ok(git) = GitRepository::find(&environment.root) else { return Ok(Problems::new()) };
@@ -273,9 +267,6 @@ impl RemovalCheck {
 
     /// The problems that prevent the destruction of `keys`, whose code is restored: another stack has, may have or
     /// reads one of their states.
-    ///
-    /// # Errors
-    /// The code of the tree cannot be read.
     pub fn find_users(
         &mut self,
         environment: &StackEnvironment,

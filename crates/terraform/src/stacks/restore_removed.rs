@@ -82,9 +82,6 @@ fn remove_idle_overlay(root: &Path, top: &Path) {
 }
 
 /// The stacks that were removed from the tree, except those that were destroyed after their last apply.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn list_removed(store: &dyn Store, repo: &str) -> Result<Vec<KnownStack>, Problem> {
     let mut found = Vec::new();
     for seen in store.known_stacks(repo)?.into_iter().filter(|seen| seen.removed.is_some()) {
@@ -100,9 +97,6 @@ pub fn list_removed(store: &dyn Store, repo: &str) -> Result<Vec<KnownStack>, Pr
 }
 
 /// The last commit with the folder of a stack: for a layer its own folder, otherwise that of the code.
-///
-/// # Errors
-/// `git` is not installed.
 pub fn find_last_commit(
     environment: &StackEnvironment,
     git: &GitRepository,

@@ -135,9 +135,6 @@ impl StackRun<'_> {
     }
 
     /// Restores the state of a run that only plans, so that it can continue.
-    ///
-    /// # Errors
-    /// A plan that was made cannot be read.
     pub fn resume_plan(&mut self) -> Result<(), Problem> {
         for at in 0..self.set.len() {
             let metadata = match self.status(at).state() {

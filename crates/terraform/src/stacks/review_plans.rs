@@ -36,9 +36,6 @@ pub(super) type StackReviews = BTreeMap<usize, StackReview>;
 
 impl StackRun<'_> {
     /// The refusals of the plans that would take back newer work without consent, by stack, and the warnings of the others.
-    ///
-    /// # Errors
-    /// The store or a file cannot be read.
     pub fn find_newer_work(&self) -> Result<(BTreeMap<String, Problem>, Problems), Problem> {
         let has_changes = |status: &StackStatus| {
             status.state() == StackState::Planned && !status.summary.as_ref().is_some_and(PlanSummary::is_empty)

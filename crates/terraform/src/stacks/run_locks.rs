@@ -40,9 +40,6 @@ impl RunLocks {
 
 impl StackRun<'_> {
     /// True while the run holds all its locks. If one was removed, that is reported, and no further stack is started.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub(super) fn holds_locks(&self) -> Result<bool, Problem> {
         if self.locks.has_lost() {
             return Ok(false);
@@ -52,9 +49,6 @@ impl StackRun<'_> {
     }
 
     /// Records that the apply of a stack begins, if the run still holds its locks. Both happen in the same transaction.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub(super) fn begin_apply(&self, at: usize) -> Result<bool, Problem> {
         let action = if self.run.mode == StackRunMode::Destroy { AuditAction::Destroy } else { AuditAction::Apply };
         let entry = store::AuditEntry {

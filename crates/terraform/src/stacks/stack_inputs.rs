@@ -73,8 +73,6 @@ impl<'a> InputReader<'a> {
         }
     }
 
-    /// # Errors
-    /// A file cannot be read.
     pub fn read(&self, stack: &TerraformStack) -> Result<StackInputs, Problem> {
         let mut places = stack.find_user_places(self.environment);
         if let Some(checkout) = &self.checkout {
@@ -95,9 +93,6 @@ impl<'a> InputReader<'a> {
     }
 
     /// True if a user has changed an input since `time` that the digest does not cover.
-    ///
-    /// # Errors
-    /// A file cannot be read.
     pub fn has_newer_ignored_file(
         &self,
         stack: &TerraformStack,

@@ -127,9 +127,6 @@ impl<'a> RunInputs<'a> {
 
 impl StackRun<'_> {
     /// Records the run in the store.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub fn register(&self) -> Result<(), Problem> {
         terraform_command::remove_old_logs(&self.environment.work_folder().join("logs"));
         plan_files::prune_plan_files(&self.environment.plans);
@@ -182,9 +179,6 @@ impl StackRun<'_> {
     }
 
     /// Sets the state of a stack and records it.
-    ///
-    /// # Errors
-    /// The store cannot be written.
     pub(super) fn set_state(&self, at: usize, state: StackState) -> Result<(), Problem> {
         self.store.put_stacks(&[self.set_local_state(at, state)])
     }

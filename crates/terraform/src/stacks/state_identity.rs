@@ -48,9 +48,6 @@ impl TerraformSession<'_> {
     }
 
     /// True if the backend of an initialised stack has no state, or only the blank state of a new workspace.
-    ///
-    /// # Errors
-    /// Terraform cannot read the state.
     pub fn lacks_state(&self, purpose: TerraformPurpose) -> Result<bool, TerraformFailure> {
         let state = self.read_local_state().map_or_else(|| self.pull_state(&self.working_folder(purpose)), Ok)?;
         Ok(StateHeader::read(&state).is_some_and(|state| !state.exists()))

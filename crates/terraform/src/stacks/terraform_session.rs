@@ -136,9 +136,6 @@ impl TerraformSession<'_> {
     }
 
     /// Renders the stack if it is a layer.
-    ///
-    /// # Errors
-    /// It cannot be rendered.
     pub fn render(&self) -> Result<(), TerraformFailure> {
         self.render_with_reads(BTreeSet::new()).0
     }
@@ -320,9 +317,6 @@ impl TerraformSession<'_> {
     }
 
     /// Returns the result of `terraform output -json`, which contains secrets.
-    ///
-    /// # Errors
-    /// Terraform failed.
     pub fn read_outputs(&self) -> Result<Vec<u8>, TerraformFailure> {
         let at = self.working_folder(TerraformPurpose::Plan);
         self.initialise_if_needed(TerraformPurpose::Plan)?;
@@ -336,17 +330,11 @@ impl TerraformSession<'_> {
     }
 
     /// True if there is a state, even an empty one.
-    ///
-    /// # Errors
-    /// Terraform failed.
     pub fn has_state(&self, purpose: TerraformPurpose) -> Result<bool, TerraformFailure> {
         Ok(!self.pull_state(&self.working_folder(purpose))?.is_empty())
     }
 
     /// Reads the state without creating a workspace. The result is empty if there is no state.
-    ///
-    /// # Errors
-    /// The layer cannot be rendered, or Terraform failed.
     pub fn read_state(&self) -> Result<Vec<u8>, TerraformFailure> {
         let purpose = TerraformPurpose::Drift;
         if self.stack.removed_source.is_none() {

@@ -105,9 +105,6 @@ impl TerraformStack {
     }
 
     /// Prepares a removed stack. `context` and `graph` belong to the revision that still has it.
-    ///
-    /// # Errors
-    /// As [`TerraformStack::new`].
     pub fn from_removed(
         environment: &StackEnvironment,
         graph: &Graph,

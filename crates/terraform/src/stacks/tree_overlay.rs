@@ -28,9 +28,6 @@ pub struct TreeOverlay<'a> {
 
 impl TreeOverlay<'_> {
     /// Creates the copy.
-    ///
-    /// # Errors
-    /// A file of the revision cannot be read, or a file cannot be written.
     pub fn build(&self) -> Result<(), Problem> {
         self.folder("", false)?;
         for (output, real) in self.outputs {

@@ -51,9 +51,6 @@ impl StateAccess {
 
 impl TerraformSession<'_> {
     /// Renders and initialises the stack without creating its workspace. Returns the folder for commands on its state.
-    ///
-    /// # Errors
-    /// The stack cannot be rendered, or Terraform failed.
     pub fn open_state(&self) -> Result<WorkingFolder, TerraformFailure> {
         self.render_or_keep()?;
         self.initialise_if_needed(TerraformPurpose::Plan)?;
@@ -73,9 +70,6 @@ impl TerraformSession<'_> {
     }
 
     /// The workspaces in the backend of the stack. `default` is included only if it has a state.
-    ///
-    /// # Errors
-    /// As [`TerraformSession::open_state`].
     pub fn list_used_workspaces(&self) -> Result<Vec<String>, TerraformFailure> {
         let mut names = self.list_workspaces(&self.open_state()?)?;
         names.retain(|name| name != DEFAULT_WORKSPACE);

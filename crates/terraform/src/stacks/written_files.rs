@@ -31,9 +31,6 @@ pub struct WrittenFile {
 impl TerraformSession<'_> {
     /// Adds the inputs of a new plan to its metadata. `shown` is its JSON. Returns the archives that it wrote, as a tar file
     /// with their digests as names; it is empty if there are none.
-    ///
-    /// # Errors
-    /// The archive cannot be made.
     pub(super) fn record_files(
         &self,
         metadata: &mut PlanMetadata,
@@ -97,9 +94,6 @@ impl TerraformSession<'_> {
     }
 
     /// Puts back the archives of a plan. Returns false if only a new plan can make one of them.
-    ///
-    /// # Errors
-    /// A file cannot be written.
     pub(super) fn restore_archives(&self, plan_files: &PlanFiles, metadata: &PlanMetadata) -> Result<bool, Problem> {
         let places = self.stack.find_input_places(self.environment);
         for (path, written) in metadata.written.iter().filter(|(_, written)| written.is_archive) {
@@ -119,9 +113,6 @@ impl TerraformSession<'_> {
 
     /// Waits until no other stack can write the archives of this one. Instances of a folder, and stacks with the same module,
     /// may write different content to one path. An archive elsewhere may be that of any stack.
-    ///
-    /// # Errors
-    /// A lock cannot be taken.
     pub(super) fn lock_archives(
         &self,
         needs: &InitRequirements,

@@ -224,9 +224,6 @@ pub enum DatabaseLocation<'a> {
 
 /// Opens a database with the tables of the store, for callers that also have tables of their own. It is created if it
 /// does not exist.
-///
-/// # Errors
-/// As [`open`].
 pub fn open_database(location: &DatabaseLocation<'_>) -> Result<Arc<dyn sql::SqlDatabase>, Problem> {
     Ok(match location {
         DatabaseLocation::File(path) => Arc::new(sqlite::SqliteDatabase::open_file(path)?),
@@ -250,9 +247,6 @@ pub enum StoreLookup {
 
 /// Opens the store if it exists. Commands that only show runs or locks do not create one. If the user can only read it,
 /// it is opened read-only.
-///
-/// # Errors
-/// As [`open`].
 pub fn open_existing(server: Option<&StoreServer>, root: &Path) -> Result<StoreLookup, Problem> {
     match server {
         None => sqlite::open_if_exists(root),

@@ -55,15 +55,9 @@ impl SqlError {
 /// An open transaction.
 pub trait SqlTransaction {
     /// Runs a statement and returns its rows.
-    ///
-    /// # Errors
-    /// The database refuses the statement, or cannot be reached.
     fn query(&mut self, sql: &str, fields: &[SqlValue]) -> Result<Vec<SqlRow>, SqlError>;
 
     /// Runs a statement and returns the number of changed rows.
-    ///
-    /// # Errors
-    /// As [`SqlTransaction::query`].
     fn execute(&mut self, sql: &str, fields: &[SqlValue]) -> Result<u64, SqlError>;
 
     /// True if several trees may share the database.
@@ -90,9 +84,6 @@ pub trait SqlDatabase: Send + Sync {
     fn place(&self) -> String;
 
     /// Runs statements that only read.
-    ///
-    /// # Errors
-    /// The database cannot be reached or read, or `work` failed.
     fn read(&self, work: &mut TransactionBody<'_>) -> Result<(), Problem>;
 
     /// Runs a transaction, which takes effect as a whole or not at all.
@@ -103,9 +94,6 @@ pub trait SqlDatabase: Send + Sync {
 }
 
 /// Runs statements that only read, and returns their result.
-///
-/// # Errors
-/// As [`SqlDatabase::read`].
 pub fn read_from<T>(
     database: &impl SqlDatabase,
     mut work: impl FnMut(&mut dyn SqlTransaction) -> Result<T, SqlError>,
@@ -119,9 +107,6 @@ pub fn read_from<T>(
 }
 
 /// Runs a transaction and returns its result.
-///
-/// # Errors
-/// As [`SqlDatabase::write`].
 pub fn write_to<T>(
     database: &impl SqlDatabase,
     write: WriteMode,
@@ -270,9 +255,6 @@ fn invalid_row_problem(at: usize, found: &str) -> Problem {
 }
 
 /// Inserts rows, many per statement. `tail` is the text after the values, such as `ON CONFLICT DO NOTHING`.
-///
-/// # Errors
-/// As [`SqlTransaction::execute`].
 pub fn insert_rows(
     session: &mut dyn SqlTransaction,
     table: &str,

@@ -36,9 +36,6 @@ pub fn store_path(root: &Path) -> PathBuf {
 }
 
 /// Opens the store of the tree at `root` if it exists: for writing if possible, or else for reading.
-///
-/// # Errors
-/// As [`SqliteDatabase::open`].
 pub fn open_if_exists(root: &Path) -> Result<StoreLookup, Problem> {
     let path = store_path(root);
     let closed =
@@ -131,9 +128,6 @@ impl SqliteDatabase {
     }
 
     /// Opens the store in the file `path`, in the same way.
-    ///
-    /// # Errors
-    /// As [`SqliteDatabase::open`].
     pub fn open_file(path: &Path) -> Result<SqliteDatabase, Problem> {
         let path = path.to_owned();
         let advised = |problem| add_owner_help(problem, &path);

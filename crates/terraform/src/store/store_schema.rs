@@ -95,9 +95,6 @@ pub fn latest_version() -> i64 {
 }
 
 /// Migrates a store from version `from` to the latest one, within the open transaction.
-///
-/// # Errors
-/// The database refuses a statement.
 pub fn migrate(session: &mut dyn SqlTransaction, from: i64) -> Result<(), SqlError> {
     for step in STEPS.iter().skip(usize::try_from(from).unwrap_or(0)) {
         for sql in *step {

@@ -28,9 +28,6 @@ impl SensitiveAttributes {
     }
 
     /// Reads the sensitive attributes of the state in a folder.
-    ///
-    /// # Errors
-    /// Terraform failed.
     pub fn query(tool: &TerraformTool, at: &WorkingFolder) -> Result<SensitiveAttributes, Problem> {
         let finished = tool.capture(at, &["show", "-json", "-no-color"])?;
         let text = String::from_utf8_lossy(&finished.stdout);

@@ -48,9 +48,6 @@ impl PulledState {
 
 impl StateClient {
     /// Renders the layer to its own output folder, and initialises Terraform there if that was never done.
-    ///
-    /// # Errors
-    /// The layer cannot be rendered or initialised.
     pub fn open(context: &Arc<RenderContext>, layer: &StackLayer, tool: &TerraformTool) -> Result<StateClient> {
         let rendered = layer::render_layer(context, layer)?;
         let at = context.settings.working_folder(layer)?;
@@ -93,9 +90,6 @@ impl StateClient {
     }
 
     /// Makes a plan with the current state.
-    ///
-    /// # Errors
-    /// The plan failed.
     pub fn plan_speculatively(&self) -> Result<SpeculativePlan, Problem> {
         self.tool.read_plan_events(&self.at, &self.label()).map(|events| SpeculativePlan::read(&events))
     }

@@ -129,9 +129,6 @@ fn file_name(at: usize) -> String {
 
 impl StateEditRecord {
     /// Begins a record with the old state of each layer; `None` if a layer has none.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn begin(
         root: &Path,
         manifest: StateEditManifest,
@@ -184,18 +181,12 @@ impl StateEditRecord {
     }
 
     /// Records its progress.
-    ///
-    /// # Errors
-    /// The file cannot be written.
     pub fn write(&self) -> Result<(), Problem> {
         let text = serde_json::to_string_pretty(&self.manifest).unwrap_or_default() + "\n";
         file::write(&self.folder.join(MANIFEST), text.as_bytes(), 0o600)
     }
 
     /// Records the progress for one of its states.
-    ///
-    /// # Errors
-    /// As [`StateEditRecord::write`].
     pub fn step(&mut self, at: usize, step: StatePushStatus) -> Result<(), Problem> {
         if let Some(part) = self.manifest.layers.get_mut(at) {
             part.step = step;
@@ -204,9 +195,6 @@ impl StateEditRecord {
     }
 
     /// Records its result.
-    ///
-    /// # Errors
-    /// As [`StateEditRecord::write`].
     pub fn end(&mut self, outcome: StateEditOutcome) -> Result<(), Problem> {
         self.manifest.outcome = outcome;
         self.write()
@@ -301,9 +289,6 @@ fn create_record_folder(home: &Path, manifest: &StateEditManifest) -> Result<(St
 }
 
 /// All records of a tree, the oldest first. A folder without a manifest is ignored, since its edit had not begun.
-///
-/// # Errors
-/// The folder cannot be listed.
 pub fn list_records(root: &Path) -> Result<Vec<StateEditRecord>, Problem> {
     let home = records_folder(root);
     let entries = match fs::read_dir(&home) {
@@ -354,9 +339,6 @@ fn remove_unfinished(home: &Path, limit: DateTime<Utc>) {
 }
 
 /// Records that `record` was undone, and with it every interrupted undo of it.
-///
-/// # Errors
-/// The record cannot be written.
 pub fn mark_undone(root: &Path, mut record: StateEditRecord) -> Result<(), Problem> {
     for mut other in list_records(root)? {
         if other.manifest.undoes.as_deref() == Some(&record.id) && other.is_cut_off() {

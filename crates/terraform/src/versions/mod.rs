@@ -85,15 +85,9 @@ impl VersionStatus {
 /// Lists versions.
 pub trait VersionSource: Sync {
     /// The tags and branches of the repository at an address.
-    ///
-    /// # Errors
-    /// They cannot be listed.
     fn names(&self, address: &str) -> Result<GitRemoteRefs, Problem>;
 
     /// The versions of the registry module in a `source`; `None` if registries are not used.
-    ///
-    /// # Errors
-    /// They cannot be listed.
     fn versions(&self, source: &str) -> Result<Option<Vec<String>>, Problem>;
 }
 

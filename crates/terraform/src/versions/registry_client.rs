@@ -26,9 +26,6 @@ impl<'a> RegistryClient<'a> {
     }
 
     /// The versions of the module in a `source`.
-    ///
-    /// # Errors
-    /// The registry does not answer, or its answer is invalid.
     pub fn versions(&self, source: &str) -> Result<Vec<String>, Problem> {
         let place = source.split_once("//").map_or(source, |(place, _)| place);
         let (host, module) = match place.split('/').count() {

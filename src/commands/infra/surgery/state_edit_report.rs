@@ -34,9 +34,6 @@ pub struct EditedLayerState {
 
 impl StateEditReport {
     /// Prints the report.
-    ///
-    /// # Errors
-    /// The output cannot be written.
     pub fn show(&self, context: &CliContext) -> Result<(), Problem> {
         ui::print_result(context.output, || self.text(), || self.to_plain_value())
     }

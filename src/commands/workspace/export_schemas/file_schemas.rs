@@ -53,9 +53,6 @@ impl WorkspaceFileKind {
     }
 
     /// Returns the JSON Schema.
-    ///
-    /// # Errors
-    /// The schema of a module does not compile.
     pub fn schema(self, loaded: &LoadedWorkspace) -> Result<PlainValue, Problems> {
         let (title, properties) = match self {
             WorkspaceFileKind::Data => ("a layer of suil", build_layer_schema(loaded)?),

@@ -24,17 +24,11 @@ pub struct TreeBounds {
 
 impl TreeBounds {
     /// The workspace at `root`.
-    ///
-    /// # Errors
-    /// The folder does not exist.
     pub fn of_workspace(root: &Path) -> io::Result<TreeBounds> {
         Ok(TreeBounds { root: root.to_owned(), top: root.canonicalize()?, name: "workspace" })
     }
 
     /// The git repository around the tree at `root`; outside git, the tree itself.
-    ///
-    /// # Errors
-    /// The folder does not exist.
     pub fn of_repository(root: &Path) -> io::Result<TreeBounds> {
         let real = root.canonicalize()?;
         let top = real.ancestors().find(|folder| folder.join(".git").exists()).map(Path::to_owned);
@@ -56,9 +50,6 @@ impl TreeBounds {
     }
 
     /// Reads a text file of the tree.
-    ///
-    /// # Errors
-    /// As for [`TreeBounds::resolve`] and [`file::read_text`].
     pub fn read_text(&self, path: &Path) -> io::Result<String> {
         file::read_text(&self.resolve(path)?)
     }

@@ -49,9 +49,6 @@ impl DecryptedFile {
     }
 
     /// The file with every secret encrypted for `recipients`.
-    ///
-    /// # Errors
-    /// Encryption failed.
     pub fn encrypt_for(&self, path: &Path, recipients: &Recipients) -> Result<Vec<u8>, Problem> {
         let mut out = String::with_capacity(self.text.len());
         let mut done = 0;

@@ -91,9 +91,6 @@ impl NodeSession {
 
     /// Ends the watches of the network, and lets a halted node start steps again. If the firewall, the addresses or the
     /// routes have changed, returns the ids of the operations that may have done it; then the guard is armed.
-    ///
-    /// # Errors
-    /// The connection was lost.
     pub async fn end_network_watches(&mut self) -> Result<Vec<usize>, NodeFailure> {
         let ids = self.evaluate_for_output("suil_arm_watches && { [ -z \"$suil_armed\" ] || suil_guard 30; }").await?;
         let ids: Vec<usize> = ids.lines().filter_map(|id| id.parse().ok()).collect();
@@ -132,9 +129,6 @@ impl NodeSession {
     }
 
     /// Ends a guarded operation without a test login. The guard must not end before [`NodeSession::prove_access`].
-    ///
-    /// # Errors
-    /// The connection was lost.
     pub async fn postpone_proof(&mut self) -> Result<(), NodeFailure> {
         self.is_proof_due = true;
         self.evaluate("suil_end_step").await
@@ -155,18 +149,12 @@ impl NodeSession {
 
     /// Undoes the operations with these ids over this connection; without ids, everything since the first
     /// [`NodeSession::back_up_access`]. The guard stays armed.
-    ///
-    /// # Errors
-    /// As [`NodeSession::run`].
     pub async fn roll_back(&mut self, operations: &[usize]) -> Result<ScriptOutput, NodeFailure> {
         let ids: Vec<String> = operations.iter().map(usize::to_string).collect();
         self.run("undoing the changes", &format!("suil_undo {}", ids.join(" ")), UNDO).await
     }
 
     /// Ends the guard: the access is proven, or the changes are undone.
-    ///
-    /// # Errors
-    /// The connection was lost.
     pub async fn disarm_rollback(&mut self) -> Result<(), NodeFailure> {
         self.evaluate("suil_settled").await?;
         self.armed = false;

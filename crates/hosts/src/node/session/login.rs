@@ -29,9 +29,6 @@ const LINE: usize = 1024;
 const STOP_CHECK: Duration = Duration::from_millis(250);
 
 /// Returns `target` with the client that connects, and with the destination that ssh resolves.
-///
-/// # Errors
-/// ssh does not start, refuses its configuration, or does not answer.
 pub(crate) async fn resolve_target(target: &NodeTarget, context: &SessionContext) -> Result<NodeTarget, NodeFailure> {
     let resolve = async {
         let mut target =

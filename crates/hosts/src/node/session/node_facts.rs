@@ -35,9 +35,6 @@ pub struct NodeFacts {
 impl NodeSession {
     /// Connects and reads facts at once: if nothing differs, a whole run is one connection and one round trip. No facts
     /// are read while the node has [`NodeSession::unfinished_work`].
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`] and [`NodeSession::read_facts`].
     pub async fn open_with_facts(
         target: &NodeTarget,
         context: &SessionContext,

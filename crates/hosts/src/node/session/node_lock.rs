@@ -93,9 +93,6 @@ impl NodeSession {
     }
 
     /// The lock of the node, if there is one.
-    ///
-    /// # Errors
-    /// As [`NodeSession::run`].
     pub async fn holder(&mut self) -> Result<Option<NodeLock>, NodeFailure> {
         let outcome = self.run("reading the lock", LOOK, STEP).await?;
         let mut lines = outcome.stdout.lines();

@@ -218,9 +218,6 @@ impl NodeSession {
 
     /// Runs a script that changes no resource: `suil run`, a health check. The node sends its output while it runs, and
     /// its status may be anything.
-    ///
-    /// # Errors
-    /// As [`NodeSession::perform`].
     pub async fn run(&mut self, title: &str, script: &str, limit: Duration) -> Result<ScriptOutput, NodeFailure> {
         self.check_ready(title)?;
         // With OpenRC, this defines the function `systemctl`.
@@ -267,9 +264,6 @@ impl NodeSession {
 
     /// Ends the session and begins a new one with a new login: after a restart of sshd, or if the groups of the login
     /// user changed.
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`].
     pub async fn reconnect(self) -> Result<NodeSession, NodeFailure> {
         let (target, context) = (self.target.clone(), self.context.clone());
         self.close().await;
@@ -279,9 +273,6 @@ impl NodeSession {
 
     /// Logs in again while this session may still look open: its machine has restarted. It is borrowed as mutable, since
     /// a session cannot be shared between threads.
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`].
     pub async fn open_again(&mut self) -> Result<NodeSession, NodeFailure> {
         build_connector(self.target.transport).forget(&self.target).await;
         NodeSession::open_as_any_user(&self.target, &self.context).await
@@ -319,9 +310,6 @@ impl NodeSession {
     }
 
     /// Logs in as the user of the data, and becomes root if the settings want that.
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`].
     pub async fn prove_usual_login(&mut self) -> Result<(), NodeFailure> {
         let Some(usual) = self.target.to_usual() else { return Ok(()) };
         let target = NodeTarget { persist: Duration::ZERO, ..usual };

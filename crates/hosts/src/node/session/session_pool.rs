@@ -82,9 +82,6 @@ impl NodeSession {
 
 impl ClosedSession {
     /// Logs in again.
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`].
     pub async fn open(&self) -> Result<NodeSession, NodeFailure> {
         NodeSession::open(&self.target, &self.context).await
     }
@@ -92,9 +89,6 @@ impl ClosedSession {
 
 impl ParkedSession {
     /// Returns the session, after a new login if it was closed.
-    ///
-    /// # Errors
-    /// As [`NodeSession::open`].
     pub async fn resume(self) -> Result<NodeSession, NodeFailure> {
         match self {
             ParkedSession::Open(session, _) => Ok(*session),

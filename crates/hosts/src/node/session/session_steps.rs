@@ -57,9 +57,6 @@ impl NodeSession {
     }
 
     /// The same for a step. It also starts if the node has halted.
-    ///
-    /// # Errors
-    /// As [`NodeSession::perform`].
     pub async fn perform_step(&mut self, step: &SessionStep<'_>, limit: Duration) -> Result<ScriptOutput, NodeFailure> {
         let mut sent = self.send_job_of_steps(&[step], "").await?;
         let output = self.read_step(&mut sent, &step.title, limit).await?;
@@ -110,9 +107,6 @@ impl NodeSession {
     }
 
     /// Reads the answer of the next step; `None` if the node has not started it. `limit` counts from now.
-    ///
-    /// # Errors
-    /// As [`NodeSession::perform`].
     pub async fn read_step(
         &mut self,
         sent: &mut SentSteps,

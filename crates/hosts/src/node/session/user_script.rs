@@ -87,9 +87,6 @@ const KEYWORDS: [&str; 16] =
 
 impl NodeSession {
     /// Runs a user's script with `/dev/null` as stdin, and without functions of suil. Its status may be anything.
-    ///
-    /// # Errors
-    /// As [`NodeSession::run`].
     pub async fn run_user_script(&mut self, script: &UserScript, limit: Duration) -> Result<ScriptOutput, NodeFailure> {
         match script.is_own {
             true => self.run("the command", &script.render(), limit).await,

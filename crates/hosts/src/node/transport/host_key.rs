@@ -47,9 +47,6 @@ async fn fetch_host_key(target: &NodeTarget, context: &SessionContext) -> Result
 }
 
 /// Adds keys to their known-hosts files.
-///
-/// # Errors
-/// A file cannot be written.
 pub fn accept_host_keys(keys: &[HostKey]) -> Result<(), Problem> {
     for key in keys {
         append_known_host(&key.file, &key.lines)

@@ -32,9 +32,6 @@ pub(crate) struct KnownHostKeys {
 
 impl KnownHostKeys {
     /// Reads the lines for `host` from all `files`. A file that is missing or may not be read has none.
-    ///
-    /// # Errors
-    /// The file that cannot be read, and why.
     pub fn read(files: &[PathBuf], host: &str, port: u16) -> Result<KnownHostKeys, (PathBuf, String)> {
         let mut found = KnownHostKeys::default();
         for file in files {

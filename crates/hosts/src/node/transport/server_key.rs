@@ -34,9 +34,6 @@ enum ServerKeyStatus {
 
 impl ServerKeyCheck {
     /// Reads the known keys of the server.
-    ///
-    /// # Errors
-    /// A known-hosts file cannot be read.
     pub fn new(target: &NodeTarget, settings: &ClientSettings) -> Result<ServerKeyCheck, NodeFailure> {
         let (host, port) = (&settings.host, settings.port);
         let known = KnownHostKeys::read(&settings.known_hosts, host, port).map_err(|(file, words)| {

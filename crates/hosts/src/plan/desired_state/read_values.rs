@@ -80,9 +80,6 @@ impl ModuleState {
     }
 
     /// The facts for lookups and for `resources()`.
-    ///
-    /// # Errors
-    /// Its collector has failed, or a declared fact cannot be read.
     pub fn to_module_facts(
         &self,
         node: &str,

@@ -12,9 +12,6 @@ enum DownloaderFact {
 }
 
 /// Checks an address for HTTP in the attribute `name`.
-///
-/// # Errors
-/// It is not valid.
 pub fn check_url(from: &ResourceAttributes<'_>, name: &str, url: String) -> Result<String, Problem> {
     let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
     let is_allowed = |c: char| c.is_ascii_graphic() && !['"', '\\', '\'', '<', '>'].contains(&c);

@@ -91,9 +91,6 @@ pub struct FileEdit {
 /// Changes the content of a file to the desired one.
 pub trait ContentRewrite {
     /// The new content; unchanged if nothing differs.
-    ///
-    /// # Errors
-    /// The current content is invalid.
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String>;
 
     /// One line that starts with a verb.

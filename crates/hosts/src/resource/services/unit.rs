@@ -147,9 +147,6 @@ fn keep_existing_mode(file: &Arc<dyn Resource>) -> Arc<dyn Resource> {
 }
 
 /// Builds the `file` that another kind of resource consists of, owned by root.
-///
-/// # Errors
-/// As for [`crate::resource::files::file`].
 pub fn build_root_file(
     from: &ResourceAttributes<'_>,
     path: &str,

@@ -152,9 +152,6 @@ impl RemovalRule {
 }
 
 /// Builds a resource with `ensure = "absent"` and these attributes.
-///
-/// # Errors
-/// The kind refuses them.
 pub fn build_absent<const N: usize>(kind: &str, name: &str, attributes: [(&str, &str); N]) -> BuiltResource {
     let attributes = attributes.into_iter().chain([("ensure", "absent")]);
     let attributes: PlainValue = attributes.map(|(key, value)| (key, PlainValue::from(value))).collect();

@@ -45,9 +45,6 @@ pub struct MountsBelow<'a> {
 
 impl<'a> MountsBelow<'a> {
     /// Reads the answer to `request`, which is about `folder`.
-    ///
-    /// # Errors
-    /// The answer is unknown.
     pub fn read(
         resource: &'a dyn Resource,
         folder: &str,

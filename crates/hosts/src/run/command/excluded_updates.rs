@@ -6,9 +6,6 @@ use suil_base::core::{Problem, Result};
 const MODULE: &str = "updates";
 
 /// Returns regular expressions for the beginnings of names.
-///
-/// # Errors
-/// The node has the module `updates`, and its data cannot be read.
 pub(super) fn list_excluded_updates(workspace: &Workspace, node: &str) -> Result<Vec<String>, Problem> {
     let layers = workspace.node_file(node).and_then(|file| file.lookup_layers(workspace));
     if layers.is_ok_and(|layers| !layers.modules.iter().any(|module| module == MODULE)) {

@@ -70,9 +70,6 @@ pub struct HostDriver {
 
 impl HostDriver {
     /// Starts the threads of a run.
-    ///
-    /// # Errors
-    /// They cannot be started.
     pub fn new(
         context: HostRunContext,
         options: HostRunOptions,

@@ -86,9 +86,6 @@ impl HostDriver {
     }
 
     /// Reads the chosen runs from the journals of the nodes.
-    ///
-    /// # Errors
-    /// As [`HostDriver::run_command`].
     pub fn read_journals(&self, targets: &[NodeTarget], choice: &UndoChoice) -> Result<Vec<NodeJournal>> {
         self.visit_nodes(
             targets,
@@ -99,9 +96,6 @@ impl HostDriver {
     }
 
     /// Reads the locks of the nodes.
-    ///
-    /// # Errors
-    /// As [`HostDriver::run_command`].
     pub fn read_locks(&self, selected: SelectedTargets) -> Result<Vec<LockStatus>> {
         let mut locks = self.visit_nodes(
             &selected.targets,

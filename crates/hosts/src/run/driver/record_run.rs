@@ -13,9 +13,6 @@ use suil_base::core::{PlainValue, Problem, clock, problem::ProblemKind};
 impl HostDriver {
     /// Writes the record of a plan, before anything changes. `more` are further keys of the plan's document. A dry run
     /// also works in a read-only workspace, with a temporary record.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn begin_record(
         &self,
         selection: &PlainValue,
@@ -66,9 +63,6 @@ impl HostDriver {
     }
 
     /// Records a run without nodes, so that the records of all shards can be merged.
-    ///
-    /// # Errors
-    /// The record cannot be written.
     pub fn record_empty_run(&self, selection: &PlainValue) -> Result<(), Problem> {
         self.finish_record(&*self.begin_record(selection, &Plan::default(), &[], &[])?, &[], 0);
         Ok(())

@@ -213,9 +213,6 @@ pub fn build_target(vault: &Vault, entry: &NodeEntry, login_user: Option<&str>) 
 
 impl HostRunContext {
     /// The desired state of a node, from its modules.
-    ///
-    /// # Errors
-    /// All problems of its configs and of its modules' code.
     pub fn build_desired_state(
         &self,
         entry: &NodeEntry,

@@ -152,9 +152,6 @@ fn add_answers(
 
 impl HostRunContext {
     /// The code of these modules.
-    ///
-    /// # Errors
-    /// A file of a module cannot be read.
     pub fn read_module_code<'a>(
         &self,
         names: impl IntoIterator<Item = &'a str>,

@@ -147,9 +147,6 @@ impl FactsFolder {
     }
 
     /// Adds a pending trigger for a module that is not part of the run. Its facts do not change.
-    ///
-    /// # Errors
-    /// The module's record cannot be read or written.
     pub fn add_pending_trigger(
         &self,
         module: &str,
@@ -169,9 +166,6 @@ impl FactsFolder {
 
     /// Replaces the outputs of one layer, and the names of the sensitive ones. If the file has other layers, it keeps
     /// their timestamp.
-    ///
-    /// # Errors
-    /// The module's record cannot be read or written.
     pub fn write_outputs(
         &self,
         module: &str,

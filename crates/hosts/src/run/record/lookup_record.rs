@@ -17,9 +17,6 @@ pub const LOOKUPS_FILE: &str = "lookups.yaml";
 /// Writes `lookups.yaml` to the record of a run: for each lookup, the nodes that it found. Only for runs that change
 /// nodes: after a dry run, the apply must give the same warnings. Results of the last record for other lookups are
 /// copied, so that older records can be removed.
-///
-/// # Errors
-/// The file cannot be written.
 pub fn write_lookups(folder: &Path, workspace: &Workspace, reads: &[LookupResult], mask: &Mask) -> Result<(), Problem> {
     let before = read_past_lookups(workspace).next().unwrap_or_default();
     let mut found: BTreeMap<String, PlainValue> = before.collect_map();

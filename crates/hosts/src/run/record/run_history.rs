@@ -51,9 +51,6 @@ impl PartialEq for RunRecord {
 
 impl RunHistory {
     /// Lists the runs of the workspace at `root`. Other files in `.runs/` are ignored.
-    ///
-    /// # Errors
-    /// `.runs/` exists and cannot be read.
     pub fn open(root: &Path) -> Result<RunHistory, Problem> {
         RunHistory::open_folder(&root.join(".runs"))
     }
@@ -148,17 +145,11 @@ impl RunRecord {
     }
 
     /// `run.yaml`: the user, the command, the machine and the commit. `None` in an older record.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn metadata(&self) -> Result<Option<PlainValue>, Problem> {
         self.yaml("run.yaml")?.map(|about| self.check_version("run.yaml", about)).transpose()
     }
 
     /// `summary.yaml`: the results of all nodes. `None` if the run is still going or was killed.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn summary_file(&self) -> Result<Option<RunSummaryFile>, Problem> {
         let Some(summary) = self.yaml("summary.yaml")? else { return Ok(None) };
         let summary = self.check_version("summary.yaml", summary)?;
@@ -169,9 +160,6 @@ impl RunRecord {
     }
 
     /// `plan.json`: `{version, nodes: [{node, operations, problems}]}`. `None` in an older record.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn plan(&self) -> Result<Option<PlainValue>, Problem> {
         let Some(text) = self.text("plan.json")? else { return Ok(None) };
         let plan = PlainValue::from_json(&text).map_err(|why| self.explain_broken_file("plan.json", &why))?;
@@ -179,9 +167,6 @@ impl RunRecord {
     }
 
     /// The events in chronological order, without an incomplete last line.
-    ///
-    /// # Errors
-    /// `events.jsonl` exists and cannot be read.
     pub fn events(&self) -> Result<Vec<PlainValue>, Problem> {
         let Some(text) = self.text("events.jsonl")? else { return Ok(Vec::new()) };
         let whole = text.rsplit_once('\n').map_or("", |(whole, _)| whole);
@@ -198,9 +183,6 @@ impl RunRecord {
     }
 
     /// The nodes whose configs are recorded, by name.
-    ///
-    /// # Errors
-    /// The folder cannot be read.
     pub fn nodes(&self) -> Result<Vec<String>, Problem> {
         if let Some((_, nodes)) = self.read_shared_configs()? {
             return Ok(nodes.keys().cloned().collect());
@@ -213,9 +195,6 @@ impl RunRecord {
     }
 
     /// `node.yaml` of a node: role, family, release, deployment, modules.
-    ///
-    /// # Errors
-    /// The file exists and cannot be read.
     pub fn entry(&self, node: &str) -> Result<Option<PlainValue>, Problem> {
         match self.read_shared_configs()? {
             Some((values, nodes)) => Ok(nodes.get(node).map(|record| values.get(record.entry))),
@@ -224,9 +203,6 @@ impl RunRecord {
     }
 
     /// The public config of each recorded module of a node, by name.
-    ///
-    /// # Errors
-    /// One of them cannot be read.
     pub fn configs(&self, node: &str) -> Result<Vec<(String, PlainValue)>, Problem> {
         let mut configs = Vec::new();
         if let Some((values, nodes)) = self.read_shared_configs()? {
@@ -254,9 +230,6 @@ impl RunRecord {
 
     /// The results of all nodes. Without a summary they come from the events: a node in the middle of an operation is
     /// in doubt.
-    ///
-    /// # Errors
-    /// A file of the record cannot be read.
     pub fn outcomes(&self) -> Result<Vec<(String, RecordedOutcome)>, Problem> {
         if let Some(summary) = self.summary_file()? {
             return Ok(summary.nodes);

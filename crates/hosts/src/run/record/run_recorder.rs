@@ -108,17 +108,11 @@ pub struct NewRunRecord<'a> {
 impl NewRunRecord<'_> {
     /// Writes `.runs/<timestamp>/` to a temporary folder, renames it, and points `.runs/latest` to it. `events.jsonl`
     /// stays locked until the run ends, so that a running run can be distinguished from a killed one.
-    ///
-    /// # Errors
-    /// A part of it cannot be written.
     pub fn write(&self) -> Result<RunRecorder, Problem> {
         self.write_to(&self.root.join(".runs"))
     }
 
     /// The same in a temporary folder, for a read-only workspace.
-    ///
-    /// # Errors
-    /// A part of it cannot be written.
     pub fn write_temporary(&self) -> Result<RunRecorder, Problem> {
         let parent = std::env::temp_dir();
         let folder = file::create_temporary_folder(&parent, "suil-")

@@ -127,9 +127,6 @@ impl ValueTable {
     }
 
     /// Writes a line for each part, and for each node after its parts. The parts are numbered from 0 in their order.
-    ///
-    /// # Errors
-    /// `out` cannot be written.
     pub fn write_lines(&self, nodes: &[NodeRecord], mask: &Mask, out: &mut dyn std::io::Write) -> std::io::Result<()> {
         let table = self.lock();
         let mut writer = PartWriter { parts: &table.parts, numbers: HashMap::new(), mask, out };

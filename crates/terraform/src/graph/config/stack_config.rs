@@ -47,9 +47,6 @@ const NAMES: [&str; 2] = ["PATH", "HOME"];
 
 impl StackConfig {
     /// Reads the file. An empty one has no settings.
-    ///
-    /// # Errors
-    /// All problems in the file.
     pub fn read(shown: &Path, bytes: &[u8]) -> Result<StackConfig> {
         let Some(value) = settings_reader::load_mapping(shown, bytes)? else { return Ok(StackConfig::default()) };
         let mut problems = Problems::new();

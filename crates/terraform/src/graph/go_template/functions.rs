@@ -51,9 +51,6 @@ pub(super) fn check_function(name: &str) -> Result<(), String> {
 }
 
 /// Calls a function.
-///
-/// # Errors
-/// The function is unknown, or its arguments are invalid.
 pub(super) fn call_function(name: &str, given: &[GoTemplateValue]) -> GoTemplateResult {
     let Some((_, count, function)) = FUNCTIONS.iter().find(|(own, ..)| *own == name) else {
         return Err(format!("unknown function `{name}`"));

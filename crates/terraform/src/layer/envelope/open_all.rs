@@ -17,9 +17,6 @@ impl EnvelopeKeys {
     }
 
     /// The same with every key needed, but the ciphertexts of other tools stay as they are.
-    ///
-    /// # Errors
-    /// As [`EnvelopeKeys::open_all`].
     pub fn open_own(&self, value: &mut JsonValue, mask: &Mask, path: &str) -> Result<Vec<String>> {
         EnvelopeWalker { skips_foreign: true, ..EnvelopeWalker::new(self, mask) }.walk(value, path)
     }

@@ -72,9 +72,6 @@ impl EnvelopeKeys {
     }
 
     /// Decrypts an envelope or an age marker.
-    ///
-    /// # Errors
-    /// See [`EnvelopeError`].
     pub fn open(&self, envelope: &str) -> Result<Zeroizing<String>, EnvelopeError> {
         if let Some(known) = self.opened.read().get(envelope) {
             return Ok(known.clone());
@@ -89,9 +86,6 @@ impl EnvelopeKeys {
     }
 
     /// True if one of the keys decrypts values that are encrypted for `public`.
-    ///
-    /// # Errors
-    /// A key cannot be used.
     pub fn has_key_for(&self, public: &RsaPublicKey) -> Result<bool, Problem> {
         match self.open_rsa(&seal::seal_envelope(public, "")?) {
             Ok(_) => Ok(true),

@@ -8,9 +8,6 @@ use crate::layer::{
 use suil_base::core::{JsonValue, Result};
 
 /// Finds the secrets of environments, which a layer may read through `stacks_environments`.
-///
-/// # Errors
-/// A file cannot be read.
 pub fn lint_shared_secrets(context: &RenderContext) -> Result<Vec<LintFinding>> {
     let folder = context.sources.root().join(&context.options.environments);
     let items = context.sources.folder(&folder)?;

@@ -18,9 +18,6 @@ pub fn is_terraform_input(name: &str) -> bool {
 
 /// Writes `files` to `folder`, readable only by the owner. Existing symlinks are kept, and so are the files that a
 /// render keeps. States are never written.
-///
-/// # Errors
-/// A file cannot be written.
 pub fn fill_private_folder(folder: &Path, files: &OutputFiles) -> Result<()> {
     let failed = |path: &Path, e: &std::io::Error| Problem::io("write", path, e);
     let state = |path: &Path| path.file_name().and_then(OsStr::to_str).is_some_and(preserved_files::is_state_file);

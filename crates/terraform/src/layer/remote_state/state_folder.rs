@@ -40,9 +40,6 @@ impl StateFolder {
     }
 
     /// Creates a folder in it for the state of a layer.
-    ///
-    /// # Errors
-    /// The folder cannot be created.
     pub fn create_for(&self, layer: &StackLayer) -> Result<PathBuf, StateReadError> {
         let number = self.count.fetch_add(1, Ordering::Relaxed).to_string();
         let mut path = self.folder.path().to_owned();

@@ -74,17 +74,11 @@ impl RemoteStateReader {
     }
 
     /// The output with this name.
-    ///
-    /// # Errors
-    /// Terraform cannot read the state.
     pub fn output(&self, name: &str) -> Result<StateValue, StateReadError> {
         Ok(StateValue::output(self.read_outputs()?, name, &self.label))
     }
 
     /// The result of `terraform output -json`.
-    ///
-    /// # Errors
-    /// Terraform cannot read the state.
     pub fn read_outputs(&self) -> Result<&JsonValue, StateReadError> {
         let read = || {
             let ready = match self.whole.get() {
@@ -104,9 +98,6 @@ impl RemoteStateReader {
     }
 
     /// The attributes of the resource at this address.
-    ///
-    /// # Errors
-    /// Terraform cannot read the state.
     pub fn resource(&self, address: &str) -> Result<StateValue, StateReadError> {
         let read = || {
             let ready = match self.bare.get() {

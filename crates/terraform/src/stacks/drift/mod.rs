@@ -100,9 +100,6 @@ pub trait DriftObserver: RunObserver {
 
 /// Checks the stacks, and writes the results to the store. They are in the order of the stacks. After a stop request,
 /// some are missing.
-///
-/// # Errors
-/// The store cannot be read or written.
 pub fn check_drift(
     environment: &StackEnvironment,
     units: &[TerraformStack],

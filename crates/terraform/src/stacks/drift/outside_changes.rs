@@ -62,9 +62,6 @@ pub fn add_changed_inputs(drift: &mut PlanSummary, planned: &TerraformPlan, stat
 
 /// Adds the stacks whose outputs the templates of a layer read, and that were changed after its last apply. Its state has no
 /// copy of those outputs, so only the store can tell. Returns a problem if it cannot.
-///
-/// # Errors
-/// The store cannot be read.
 pub fn add_changed_sources(
     drift: &mut PlanSummary,
     session: &TerraformSession<'_>,

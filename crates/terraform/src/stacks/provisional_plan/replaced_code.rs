@@ -56,9 +56,6 @@ impl OutputReplacement {
 }
 
 /// Makes a copy of the repository in which the blocks give the replaced outputs.
-///
-/// # Errors
-/// A file cannot be read or written.
 pub fn replace_outputs(
     session: &TerraformSession<'_>,
     replaced: &[(&StateReader<'_>, &OutputReplacement)],

@@ -42,9 +42,6 @@ pub struct RevisionGraphs {
 
 impl StateHistory {
     /// Reads the applies of a stack from a store.
-    ///
-    /// # Errors
-    /// The store cannot be read.
     pub fn read(store: &dyn Store, repo: &str, key: &str) -> Result<StateHistory, Problem> {
         let Some(last) = store.last_outcome(repo, key, StackPhase::Apply)? else { return Ok(StateHistory::default()) };
         let destroyed = store.last_outcome(repo, key, StackPhase::Destroy)?;

@@ -61,9 +61,6 @@ pub struct PostgresConnection {
 
 impl PostgresConnection {
     /// Starts the thread without connecting yet.
-    ///
-    /// # Errors
-    /// The thread cannot be started.
     pub fn new(address: PostgresAddress) -> Result<PostgresConnection, Problem> {
         let (requests, receiver) = channel();
         let failed = |e: std::io::Error| Problem::new(format!("cannot start the thread of the store: {e}"));
@@ -74,9 +71,6 @@ impl PostgresConnection {
     }
 
     /// Makes sure that there is a connection without an open transaction.
-    ///
-    /// # Errors
-    /// The server cannot be reached, or the trusted certificates cannot be read.
     pub fn ensure_connected(&mut self) -> Result<(), Problem> {
         if self.open && !self.busy {
             return Ok(());
@@ -129,9 +123,6 @@ impl PostgresConnection {
     }
 
     /// Runs one statement.
-    ///
-    /// # Errors
-    /// As [`crate::store::sql::SqlTransaction::query`].
     pub fn run(&mut self, sql: &str, fields: &[SqlValue], rows: bool) -> PostgresReply {
         self.send_request(PostgresRequest::Run { sql: sql.to_owned(), fields: fields.to_vec(), rows })
     }

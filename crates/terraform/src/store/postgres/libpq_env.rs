@@ -16,9 +16,6 @@ const SOCKETS: [&str; 3] = ["/tmp", "/var/run/postgresql", "/run/postgresql"];
 const SHORTEST: u64 = 2;
 
 /// Adds settings that the address does not have. `given` returns whether it has a setting.
-///
-/// # Errors
-/// A variable is invalid.
 pub fn apply_environment(
     config: &mut Config,
     server: &StoreServer,

@@ -28,9 +28,6 @@ pub enum TlsVerification {
 
 impl TlsVerification {
     /// The connector for encrypted connections.
-    ///
-    /// # Errors
-    /// The trusted certificates cannot be read.
     pub fn connector(&self) -> Result<MakeRustlsConnect, Problem> {
         let provider = Arc::new(aws_lc_rs::default_provider());
         let builder = ClientConfig::builder_with_provider(provider.clone())

@@ -136,9 +136,6 @@ impl PendingTriggers {
 
     /// Writes the triggers that were added since `earlier` to `facts/`. That happens before their operations are sent, so
     /// that they are not lost if the run is killed.
-    ///
-    /// # Errors
-    /// Those of a module that is not part of the run cannot be recorded.
     pub fn record_since(&self, earlier: &PendingTriggers, node_run: &NodeRun<'_>) -> Result<(), Problem> {
         let NodeRun { runner, planned_node, .. } = node_run;
         let mask = runner.context.vault.mask();

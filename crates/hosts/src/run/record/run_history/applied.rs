@@ -17,18 +17,12 @@ const INTERRUPTED_EXIT: i64 = 130;
 
 impl RunRecord {
     /// True for a `suil run` and a `suil undo`. Its record has no configs.
-    ///
-    /// # Errors
-    /// `run.yaml` exists and cannot be read.
     pub fn is_command(&self) -> Result<bool, Problem> {
         let mode = self.metadata()?.map(|about| get_text(&about, "mode"));
         Ok([RunMode::Command, RunMode::Undo].iter().any(|own| mode.as_deref() == Some(own.as_str())))
     }
 
     /// The ids of the records that `suil runs merge` has joined into this one.
-    ///
-    /// # Errors
-    /// `run.yaml` exists and cannot be read.
     pub fn list_merged_runs(&self) -> Result<Vec<String>, Problem> {
         Ok(get_texts(&self.metadata()?.unwrap_or_default(), "merged"))
     }
@@ -39,9 +33,6 @@ impl RunRecord {
     }
 
     /// True if the run applied its plan. A dry run, a run that the user declined and a refused plan did not.
-    ///
-    /// # Errors
-    /// `events.jsonl` exists and cannot be read.
     pub fn was_applied(&self) -> Result<bool, Problem> {
         // Within a JSON string, the quotes would be escaped.
         Ok(self.text("events.jsonl")?.is_some_and(|text| text.contains(r#""event":"applying""#)))
@@ -103,9 +94,6 @@ impl RunHistory {
     }
 
     /// The newest run that applied its plan.
-    ///
-    /// # Errors
-    /// A record cannot be read.
     pub fn last_applied(&self) -> Result<Option<&RunRecord>, Problem> {
         for run in self.all() {
             if run.was_applied()? {
@@ -116,9 +104,6 @@ impl RunHistory {
     }
 
     /// The newest apply of each node, as far back as any has failed. Older records that cannot be read are skipped.
-    ///
-    /// # Errors
-    /// The newest record that applied its plan cannot be read.
     pub fn list_last_applies(&self) -> Result<BTreeMap<String, LastApply<'_>>, Problem> {
         let (last, mut applies) = (self.last_applied()?, BTreeMap::new());
         let has_failures = |run: &RunRecord| run.summary().is_ok_and(|summary| summary.may_have_failures());

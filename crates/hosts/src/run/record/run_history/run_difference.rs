@@ -52,9 +52,6 @@ pub enum OperationChange {
 }
 
 /// Compares two runs.
-///
-/// # Errors
-/// A file of one of the records is invalid.
 pub fn compare_runs(first: &RunRecord, second: &RunRecord) -> Result<RunDifference, Problem> {
     let (one, other) = (read_node_reports(first)?, read_node_reports(second)?);
     let mut difference = RunDifference {

@@ -109,9 +109,6 @@ impl Serialize for OperationStatus {
 
 impl RunRecord {
     /// Reads the whole record.
-    ///
-    /// # Errors
-    /// A file of the record is invalid.
     pub fn report(&self) -> Result<RunReport, Problem> {
         let head = self.summary()?;
         let (plan, ends, events) = (self.plan()?, self.outcomes()?, self.events()?);

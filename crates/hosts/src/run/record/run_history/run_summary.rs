@@ -55,9 +55,6 @@ type OutcomeCounts = Vec<(String, usize)>;
 
 impl RunRecord {
     /// Reads the summary.
-    ///
-    /// # Errors
-    /// A file of the record is invalid.
     pub fn summary(&self) -> Result<RunSummary, Problem> {
         let about = self.metadata()?;
         let (figures, counts) = self.read_totals()?;
@@ -106,9 +103,6 @@ impl RunRecord {
     }
 
     /// True if `is` returns true for a node of the run.
-    ///
-    /// # Errors
-    /// A file of the record is invalid.
     pub fn has_node(&self, is: impl Fn(&str) -> bool) -> Result<bool, Problem> {
         Ok(self.nodes()?.iter().any(|node| is(node)) || self.outcomes()?.iter().any(|(node, _)| is(node)))
     }
