@@ -1,9 +1,10 @@
-//! Kinds and templates quote attributes as module code has them. This spells them for a resource that is written in YAML.
+//! Error messages quote attributes in Starlark syntax. This rewrites them for a resource that is declared in YAML.
 
 use crate::resource::kinds::TABLE;
 use lazy_regex::{Captures, Lazy, Regex, lazy_regex};
 use suil_base::core::Problem;
 
+/// Its groups are the name, a simple string without its quotes, and any other value as it is written.
 static ASSIGNMENT: Lazy<Regex> = lazy_regex!(r#"`(\w+) = (?:"([\w/…]+)"|(True|False|…|["\[{][^`]*))`"#);
 
 /// Turns `create = True` into `create: yes`, and `ensure = "absent"` into `ensure: absent`.
@@ -15,6 +16,7 @@ pub fn spell_for_yaml(problem: &mut Problem) {
 
 fn spell_assignment(found: &Captures<'_>) -> String {
     let name = &found[1];
+    // `dialect` is an option of templates, so no kind lists it.
     if name != "dialect" && !TABLE.iter().any(|kind| kind.attribute_names().any(|known| known == name)) {
         return found[0].to_owned();
     }

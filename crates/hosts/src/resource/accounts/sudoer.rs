@@ -46,7 +46,7 @@ struct LaterRulesFact {
     /// True if one of them requires a password from a group, or from everyone.
     #[field(name = "rules")]
     requires_password: bool,
-    /// In that case `sudo-rs` if the node uses it; otherwise empty.
+    /// `sudo-rs` if a password is required and the node uses sudo-rs; otherwise empty.
     tool: String,
 }
 
@@ -55,10 +55,9 @@ struct LaterRulesFact {
 #[derive(Debug)]
 struct SudoerResource {
     file: FileResource,
-    /// The same file for a node with such a later rule: it sets a default for the user, which does not depend on the
-    /// order.
-    firm: Option<FileResource>,
-    /// True if the file is removed only if the node's list has it.
+    /// The same file with `Defaults:USER !authenticate`, for a node with such a later rule. No rule overrides that line.
+    without_password: Option<FileResource>,
+    /// True if the file is removed only if the node's list of managed resources has it.
     only_managed: bool,
 }
 
@@ -96,18 +95,22 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
             ..FileResource::new("sudoer", from.common(from.name)?, path, DesiredAccess::root(0o440))
         })
     };
-    let firm = match &content {
-        Some(FileContent::Bytes(bytes)) => find_free_user(&String::from_utf8_lossy(bytes)).map(|user| {
+    let without_password = match &content {
+        Some(FileContent::Bytes(bytes)) => find_passwordless_user(&String::from_utf8_lossy(bytes)).map(|user| {
             let text = [bytes.as_ref(), format!("Defaults:{user} !authenticate\n").as_bytes()].concat();
             build_file(Some(FileContent::Bytes(text.into())))
         }),
         _ => None,
     };
-    Ok(Arc::new(SudoerResource { file: build_file(content)?, firm: firm.transpose()?, only_managed }))
+    Ok(Arc::new(SudoerResource {
+        file: build_file(content)?,
+        without_password: without_password.transpose()?,
+        only_managed,
+    }))
 }
 
 /// The user whom the only rule of a file allows everything without a password.
-fn find_free_user(rules: &str) -> Option<&str> {
+fn find_passwordless_user(rules: &str) -> Option<&str> {
     match Vec::from_iter(rules.split_whitespace())[..] {
         [user, "ALL=(ALL:ALL)" | "ALL=(ALL)", "NOPASSWD:", "ALL"] if !user.starts_with(['%', '#', '+']) => Some(user),
         _ => None,
@@ -120,15 +123,18 @@ impl Resource for SudoerResource {
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {
-        let later = self.firm.iter().flat_map(|firm| [self.request_later_rules()].into_iter().chain(firm.requests()));
+        let later = self
+            .without_password
+            .iter()
+            .flat_map(|file| [self.request_later_rules()].into_iter().chain(file.requests()));
         self.file.requests().into_iter().chain(later).collect()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        if self.is_of_others(facts) {
+        if self.spares_unmanaged_file(facts) {
             return Ok(Vec::new());
         }
-        if self.firm.is_some() && self.read_later_rules(facts).tool == "sudo-rs" {
+        if self.without_password.is_some() && self.read_later_rules(facts).tool == "sudo-rs" {
             return Err(self
                 .problem("a later file in /etc/sudoers.d requires a password from a whole group, also from this user")
                 .note("the node uses sudo-rs, which cannot make an exception for one user")
@@ -142,15 +148,16 @@ impl Resource for SudoerResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        if !self.is_of_others(facts) {
+        if !self.spares_unmanaged_file(facts) {
             self.file_for(facts).simulate(facts);
         }
     }
 }
 
 impl SudoerResource {
+    /// True if `only_managed` is set, and suil does not manage the file.
     /// If the list cannot be read, the file counts as suil's: rights that left the data must not stay unnoticed.
-    fn is_of_others(&self, facts: &Facts) -> bool {
+    fn spares_unmanaged_file(&self, facts: &Facts) -> bool {
         if !self.only_managed {
             return false;
         }
@@ -162,14 +169,14 @@ impl SudoerResource {
         FactRequest::typed::<LaterRulesFact>("sudoers_after", [self.name()])
     }
 
-    /// The node is asked only about a file that has a firm form.
+    /// The node is asked only about a file that has a form `without_password`.
     fn read_later_rules(&self, facts: &Facts) -> LaterRulesFact {
         facts.read(&self.request_later_rules()).unwrap_or_default()
     }
 
     /// The file with the desired effect on this node.
     fn file_for(&self, facts: &Facts) -> &FileResource {
-        self.firm.as_ref().filter(|_| self.read_later_rules(facts).requires_password).unwrap_or(&self.file)
+        self.without_password.as_ref().filter(|_| self.read_later_rules(facts).requires_password).unwrap_or(&self.file)
     }
 }
 
@@ -180,7 +187,7 @@ mod tests {
 
     #[test]
     fn a_later_rule_for_a_group_does_not_ask_a_free_user_for_the_password() {
-        for (rule, later, firm) in [
+        for (rule, later, without_password) in [
             ("anna ALL=(ALL:ALL) NOPASSWD: ALL", "yes", true),
             ("anna ALL=(ALL:ALL) NOPASSWD: ALL", "no", false),
             ("anna ALL=(ALL:ALL) ALL", "yes", false),
@@ -196,7 +203,7 @@ mod tests {
             }
             let changes = rules.compare(&facts, &PlannedEffects::default(), false).expect("known");
             let text = changes.first().and_then(|change| change.diff.text.clone()).expect("a text").after;
-            assert_eq!(text.contains("Defaults:anna !authenticate"), firm, "{rule}: {text}");
+            assert_eq!(text.contains("Defaults:anna !authenticate"), without_password, "{rule}: {text}");
             rules.simulate(&mut facts);
             assert_eq!(rules.compare(&facts, &PlannedEffects::default(), false).expect("known").len(), 0, "{rule}");
         }

@@ -36,8 +36,9 @@ pub struct GrantFact {
     pub steps: String,
     /// Whether the user has any right there already.
     pub granted: SqlFlag,
+    /// Set if the user who gets the rights does not exist.
     pub role: Option<Lack>,
-    /// For PostgreSQL: the schema or the table.
+    /// For PostgreSQL: set if the schema or the table does not exist.
     pub part: Option<Lack>,
     /// For a grant to everyone: the users who can no longer connect after the steps.
     pub shut_out: Option<Vec<String>>,
@@ -50,7 +51,7 @@ pub enum SqlFlag {
     True,
 }
 
-/// The field of something that exists is empty.
+/// The node prints `missing`, or nothing if the object exists.
 #[derive(Clone, Copy, Choice)]
 pub enum Lack {
     Missing,
@@ -66,7 +67,7 @@ impl GrantAttributes {
         self.on.split('.').skip(1).collect()
     }
 
-    /// `known` has the rights of the server.
+    /// `known` are the rights that this kind of server supports.
     pub fn check_rights(&self, from: &ResourceAttributes<'_>, known: &[Right]) -> Result<(), Problem> {
         let known = Vec::from_iter(known.iter().map(|right| right.word()));
         if let Some(unknown) = self.rights.iter().find(|right| !known.contains(&right.as_str())) {
@@ -88,9 +89,10 @@ impl GrantAttributes {
 pub struct Grant {
     pub attributes: GrantAttributes,
     pub database: String,
-    /// Empty: all of them, as for `table`.
+    /// Empty for all schemas.
     pub schema: String,
+    /// Empty for all tables.
     pub table: String,
-    /// For the removal of one scope: the grants of the data, whose rights stay.
+    /// Set if suil revokes what an earlier `on` or `to` has granted: the grants that are still in the data, whose rights must stay.
     pub spared: Option<Vec<GrantAttributes>>,
 }

@@ -63,6 +63,7 @@ fn read_repo(given: &GivenAttribute<'_>) -> Result<String, Problem> {
         return Err(problem.expected("expected an address for ssh, with the private key in `key`"));
     }
 
+    // `::` would select a remote helper of git, and `ext::` runs any command.
     if repo.is_empty() || repo.starts_with('-') || repo.contains(char::is_whitespace) || repo.contains("::") {
         let problem = given.problem(&format!("is `{}`", repo.escape_debug()));
         return Err(problem.expected("expected the address of a git repository"));

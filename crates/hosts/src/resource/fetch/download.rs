@@ -1,4 +1,7 @@
 //! `download`: a file from a web server.
+//!
+//! The node remembers the address of each file. After a change of the address, a file without a digest is downloaded again. For a file
+//! that has the right digest already, the new address is only tested.
 
 use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source;
@@ -112,17 +115,21 @@ impl Resource for DownloadResource {
         let Some(source) = &self.source else { return self.file.compare(facts, effects, false) };
         let addresses = KnownAddresses::read(self, &source.url, facts);
 
-        // Without a digest, an existing file is downloaded again only from a new address.
-        let force = if source.sha256.is_some() { force } else { addresses.has_changed };
-        let mut changes = self.file.compare(facts, effects, force)?;
-        if addresses.has_changed && changes.iter().all(|change| change.action.uploads.is_empty()) {
-            changes.insert(0, addresses.build_check(self, &source.url, self.check_address(source)));
+        let must_download = if source.sha256.is_some() { force } else { addresses.has_changed };
+        let mut changes = self.file.compare(facts, effects, must_download)?;
+
+        // The file plans its content as an upload, even if the node will download it by itself.
+        let writes_content = |change: &ResourceChange| !change.action.uploads.is_empty();
+        if addresses.has_changed && !changes.iter().any(writes_content) {
+            changes.insert(0, addresses.build_check(self, &source.url, self.build_address_test(source)));
             return Ok(changes);
         }
 
-        for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
+        for change in changes.iter_mut().filter(|change| writes_content(change)) {
             addresses.forget_others(change);
-            change.traits.follows_memory = force && addresses.has_changed && change.verb != OperationVerb::Create;
+            // Nothing but the remembered address shows that an existing file is outdated.
+            change.traits.follows_memory =
+                must_download && addresses.has_changed && change.verb != OperationVerb::Create;
 
             if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
                 let digest = source.sha256.as_ref().map(|sha256| format!(", sha256 {sha256:.12}"));
@@ -165,7 +172,8 @@ impl ScopeRules for DownloadResource {
 }
 
 impl DownloadResource {
-    fn check_address(&self, source: &Arc<ControlDownload>) -> OperationAction {
+    /// Downloads the file once, and discards it.
+    fn build_address_test(&self, source: &Arc<ControlDownload>) -> OperationAction {
         if self.via == Via::Control {
             // The control machine compares the digest before it uploads anything.
             let script = OperationAction::script("rm -f -- \"$1\"\n");
@@ -178,7 +186,8 @@ impl DownloadResource {
     fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
         let found: PathState = facts.require(self, &self.file.request())?;
         let real = shell::quote(path::resolve_links(self, self.name(), &found)?);
-        let access = self.file.access.script_arguments(&found, (!found.is_missing()).then(|| found.follow_links().1));
+        let (_, present_access) = found.follow_links();
+        let access = self.file.access.script_arguments(&found, (!found.is_missing()).then_some(present_access));
 
         let origin = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
         Ok(call_with_headers(format!("download_file {real} {access} {origin}"), &source.headers))

@@ -37,21 +37,22 @@ pub struct FileResource {
     pub access: DesiredAccess,
     pub present: bool,
     pub validate: Option<String>,
-    /// Succeeds if the content changes no setting that is in force. Then the plan says so.
+    /// A command that succeeds if the content changes no setting that is in force. Then the plan says so.
     pub unchanged_if: Option<String>,
+    /// False if plans must not show the content.
     pub shown: bool,
     /// Write the file only if it does not exist.
     pub keep: bool,
     pub kept_lines: Option<KeptLines>,
-    /// True: a copy beside each file that is replaced or removed. False: not even the original is kept.
+    /// `None` keeps only the original, true also a copy at each change, and false nothing.
     pub backup: Option<bool>,
     /// True if the file takes the place of a symlink at its path. Otherwise the target of the symlink is written.
     pub replaces_link: bool,
-    /// Takes its place if the path is a folder.
+    /// For `or_directory`: the resource that takes its place if the path is a folder.
     pub directory: Option<Arc<dyn Resource>>,
     /// True if a content with the same values as JSON counts as equal, in any order and layout.
     pub is_json: bool,
-    /// The words before the path in the title of a change of the content.
+    /// The start of the title of a change of the content, such as `write` or `download`.
     pub write_words: String,
 }
 
@@ -69,7 +70,7 @@ impl Resource for FileResource {
     fn requests(&self) -> Vec<FactRequest> {
         let folder = path::request_parent(&self.path);
         let of_directory = self.directory.iter().flat_map(|directory| directory.requests());
-        [self.request(), folder].into_iter().chain(self.request_effect()).chain(of_directory).collect()
+        [self.request(), folder].into_iter().chain(self.request_unchanged_test()).chain(of_directory).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -159,7 +160,8 @@ impl Resource for FileResource {
 }
 
 impl FileResource {
-    /// A removal takes a symlink itself, and whatever an earlier operation brings. Owner and mode apply to a symlink's target.
+    /// Returns `directory` if it applies. A present one applies to a folder or a symlink to a folder. An absent one applies to a folder
+    /// itself, and to a missing path, where an earlier operation may create a folder.
     fn choose_directory(&self, facts: &Facts) -> Option<&Arc<dyn Resource>> {
         let directory = self.directory.as_ref()?;
         let found: PathState = facts.read(&self.request()).ok()?;
@@ -215,7 +217,7 @@ impl FileResource {
         Some(self.kept_lines.as_ref()?.insert_from(found.unwrap_or_default()))
     }
 
-    pub(super) fn request_effect(&self) -> Option<FactRequest> {
+    pub(super) fn request_unchanged_test(&self) -> Option<FactRequest> {
         self.unchanged_if.as_deref().map(TestFact::request)
     }
 }
@@ -230,7 +232,7 @@ pub fn decode_text(bytes: &[u8]) -> Option<String> {
     String::from_utf8(bytes.to_vec()).ok().filter(|text| !text.contains('\0'))
 }
 
-/// `owner, mode`
+/// The names of the attributes that differ, such as `owner, mode`; all three if none does.
 pub fn format_attribute_names(attributes: &[AttributeDiff]) -> String {
     if attributes.is_empty() {
         return "owner, group, mode".to_owned();

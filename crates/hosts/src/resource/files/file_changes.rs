@@ -110,7 +110,7 @@ impl FileResource {
 
     /// The note of a new content: it changes no setting, or a command will check it.
     fn describe_content_check(&self, facts: &Facts) -> Option<ChangeNote> {
-        let test = self.request_effect().and_then(|request| facts.read::<TestFact>(&request).ok());
+        let test = self.request_unchanged_test().and_then(|request| facts.read::<TestFact>(&request).ok());
         if test.is_some_and(|test| test.has_passed()) {
             return Some(ChangeNote::Advice("no setting changes: all have these values already".to_owned()));
         }

@@ -1,4 +1,8 @@
 //! Decides which packages leave a node together with the packages that have left the data, and why each other one stays.
+//!
+//! A package is *dropped* if it has left the data, a *companion* if it was installed along with a dropped one, and *recorded* if the node
+//! has noted that suil installed it. Dropped packages and their companions begin as `leaving`. Then `new`, `keep_unknown` and `keep_used`, in
+//! this order, move some of them to `staying`.
 
 use super::package_contents::{PackageContents, PackageProcess, PackageSetting};
 use super::package_graph::{PackageDependency, PackageGraph};
@@ -9,7 +13,6 @@ use std::collections::{BTreeMap, BTreeSet};
 #[derive(Debug)]
 pub struct LeavingPackages {
     pub graph: PackageGraph,
-    /// The packages that have left the data. All others are their companions.
     pub dropped: BTreeSet<String>,
     declared: BTreeSet<String>,
     pub leaving: BTreeSet<String>,
@@ -36,7 +39,7 @@ pub enum StayReason {
     Unrecorded,
 }
 
-/// The things that a node keeps or loses in the same run, apart from packages.
+/// The things other than packages that may use a package, and which of them the same run removes.
 #[derive(Default)]
 pub struct PackageUsers {
     /// The units that the data wants, each with its resource.
@@ -88,7 +91,7 @@ impl LeavingPackages {
         }
         packages.keep_dependencies();
 
-        // The others are ordinary parts of the system.
+        // Only dropped and recorded packages are reported as staying. The rest are ordinary parts of the system.
         let LeavingPackages { graph, dropped, staying, .. } = &mut packages;
         staying.retain(|name, _| dropped.contains(name) || graph.is_recorded(name));
         packages
@@ -114,13 +117,30 @@ impl LeavingPackages {
         self.keep_dependencies();
     }
 
-    /// Keeps the packages whose services are still wanted, and the companions that something seems to use. Such a dropped package
-    /// stays too, unless it is a server: that must stop even if a script names it.
+    /// Keeps the packages that the node or the data seems to use.
     pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
+        // A dropped server must stop even if a script names it. A dropped program without a running unit stays then.
         let servers = BTreeSet::from_iter(contents.list_running_units().into_iter().map(|(_, package)| package));
-        let mut tools = self.dropped.clone();
-        tools.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
+        let mut dropped_programs = self.dropped.clone();
+        dropped_programs.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
 
+        self.keep_needed_by_system(contents, users);
+        self.keep_mentioned(contents, users, &dropped_programs);
+        self.keep_configured(contents, users);
+        self.keep_loaded(contents, users, &dropped_programs);
+        let unneeded = self.leaving.clone();
+
+        // The package tool is asked last, because its reason says the least.
+        for name in self.list_companions() {
+            if !self.graph.orphans.contains(&name) {
+                self.keep(&name, StayReason::KeptByTool);
+            }
+        }
+        self.keep_dependencies();
+        self.unused = &unneeded - &self.leaving;
+    }
+
+    fn keep_needed_by_system(&mut self, contents: &PackageContents, users: &PackageUsers) {
         for package in &contents.kernel {
             self.keep(package, StayReason::RunningKernel);
         }
@@ -135,17 +155,29 @@ impl LeavingPackages {
         for (_, package) in contents.units.iter().filter(|(unit, _)| is_access_unit(unit)) {
             self.keep_companion(package, StayReason::Login);
         }
+    }
 
+    /// Keeps a package if a script on the node or a command in the data names one of its files.
+    fn keep_mentioned(
+        &mut self,
+        contents: &PackageContents,
+        users: &PackageUsers,
+        dropped_programs: &BTreeSet<String>,
+    ) {
         let in_files = contents.mentions.iter().filter(|(_, file)| !users.pruned_paths.contains(file)).cloned();
         let in_data = users.words.iter().map(|(word, resource)| (word.clone(), format!("`{resource}`")));
         for (name, user) in in_files.chain(in_data) {
             match contents.names.get(&name) {
-                Some(package) if tools.contains(package) => self.keep(package, StayReason::UsedBy(user)),
+                Some(package) if dropped_programs.contains(package) => self.keep(package, StayReason::UsedBy(user)),
                 Some(package) => self.keep_companion(package, StayReason::UsedBy(user)),
                 None => {}
             }
         }
+    }
 
+    /// Keeps a companion if a file in its configuration comes from a person, from suil, or from packages that stay. Such a package counts
+    /// only if it came no earlier than the companion, or if the data needs it.
+    fn keep_configured(&mut self, contents: &PackageContents, users: &PackageUsers) {
         for PackageSetting { package, path, owners } in &contents.settings {
             let has_come_to_stay = |owner: &String| {
                 self.graph.versions.contains_key(owner)
@@ -156,30 +188,18 @@ impl LeavingPackages {
                 self.keep_companion(package, StayReason::UsedBy(path.clone()));
             }
         }
-
-        // suil's own reasons say more, so they come first.
-        self.keep_loaded(contents, users, &tools);
-        let unneeded = self.leaving.clone();
-
-        for name in self.list_companions() {
-            if !self.graph.orphans.contains(&name) {
-                self.keep(&name, StayReason::KeptByTool);
-            }
-        }
-        self.keep_dependencies();
-        self.unused = &unneeded - &self.leaving;
     }
 
-    /// A package that stays keeps its processes, and these may use further packages. `tools` are the dropped packages without a server.
-    fn keep_loaded(&mut self, contents: &PackageContents, users: &PackageUsers, tools: &BTreeSet<String>) {
+    /// A package that stays keeps its processes, and these may use further packages.
+    fn keep_loaded(&mut self, contents: &PackageContents, users: &PackageUsers, dropped_programs: &BTreeSet<String>) {
         loop {
             self.keep_dependencies();
 
             let stops = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
             // A dropped plugin goes although its server has loaded it.
             let holds_package = |PackageProcess { package, program, .. }: &PackageProcess| {
-                let runs_tool = tools.contains(package) && contents.names.get(program) == Some(package);
-                self.leaving.contains(package) && (runs_tool || !self.dropped.contains(package))
+                let runs_program = dropped_programs.contains(package) && contents.names.get(program) == Some(package);
+                self.leaving.contains(package) && (runs_program || !self.dropped.contains(package))
             };
             let Some(process) = contents.processes.iter().find(|one| holds_package(one) && !stops(&one.unit)) else {
                 return;
@@ -198,12 +218,12 @@ impl LeavingPackages {
         contents.find_package(unit).is_some_and(|package| self.leaving.contains(package))
     }
 
-    /// True if the last of these packages leaves.
+    /// True if at least one of these packages is installed, and all installed ones leave.
     pub fn has_all(&self, packages: &[String]) -> bool {
         self.are_all(packages, |name| self.leaving.contains(name))
     }
 
-    /// True if the last of these packages leaves, or stays unused.
+    /// The same, but a package may also stay unused.
     pub fn ends_use_of(&self, packages: &[String]) -> bool {
         self.are_all(packages, |name| self.leaving.contains(name) || self.unused.contains(name))
     }
@@ -252,6 +272,7 @@ impl LeavingPackages {
 
         let mut kept = Vec::new();
         for name in providers.intersection(&self.leaving) {
+            // A package that the run replaces is kept neither for a new package nor when a new provider arrives.
             if self.graph.replaced.contains(name) && (is_coming(package) || providers.iter().any(is_coming)) {
                 continue;
             }

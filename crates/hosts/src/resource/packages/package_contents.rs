@@ -13,7 +13,7 @@ pub struct PackageContents {
     pub accounts: Vec<(String, Vec<String>)>,
     /// The package of each program, library and service, by its file name.
     pub names: BTreeMap<String, String>,
-    /// Each of these names, with a job, unit or script that contains it.
+    /// Each file name of a package, with the path of a job, unit or script that mentions it.
     pub mentions: BTreeSet<(String, String)>,
     pub processes: BTreeSet<PackageProcess>,
     pub settings: Vec<PackageSetting>,
@@ -23,7 +23,7 @@ pub struct PackageContents {
     pub mounts: BTreeSet<(String, String)>,
     /// Each package, with a folder of data that its own script may delete.
     pub deletions: BTreeSet<(String, String)>,
-    /// The same with an account, or with the variable that names it.
+    /// Each package, with an account that its own script may delete, or with the variable that names the account.
     account_deletions: Vec<(String, String)>,
     /// Each package, with a version that can be installed.
     pub offers: BTreeSet<(String, String)>,
@@ -55,6 +55,7 @@ pub struct PackagedOriginal {
     pub packages: Vec<String>,
     /// True if the file still exists after its package is removed.
     pub outlives_package: bool,
+    /// The path of the original that suil has kept.
     pub copy: String,
     pub sha256: String,
 }
@@ -123,6 +124,7 @@ impl PackageContents {
     pub fn list_running_units(&self) -> Vec<(&String, &String)> {
         let running = self.active_units.iter().filter(|(_, state)| *state != "exited");
         let mut units: Vec<_> = running.filter_map(|(unit, _)| Some((unit, self.find_package(unit)?))).collect();
+        // `false` sorts first: sockets and timers before services, and instances before other units.
         units.order_by_key(|(unit, _)| (unit.ends_with(".service"), !unit.contains('@')));
         units
     }

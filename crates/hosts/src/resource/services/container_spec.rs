@@ -1,7 +1,7 @@
 //! The declaration of a container, and the text of the unit file or quadlet that starts it.
 
 use super::container_attributes::{ContainerEngine, ContainerOptions, NamedValues, PullPolicy};
-use super::unit_text::{escape_text, quote_path, quote_text};
+use super::unit_text::{escape_command_text, quote_command_word, quote_path};
 use crate::resource::shared::{Choice, SecretParts, WantedValue};
 use suil_base::core::digest;
 
@@ -148,11 +148,11 @@ impl ContainerSpec {
     /// The section `[Container]`. Options whose keys are newer than Podman 4.4 are in `PodmanArgs`.
     fn format_quadlet(&self) -> String {
         let mut out =
-            format!("\n[Container]\nImage={}\nContainerName={}\n", escape_text(&self.options.image), self.name);
+            format!("\n[Container]\nImage={}\nContainerName={}\n", escape_command_text(&self.options.image), self.name);
         let mut add = |key: &str, value: String| out.push_str(&format!("{key}={value}\n"));
         let ContainerOptions { ports, volumes, networks, .. } = &self.options;
         for (key, items) in [("PublishPort", ports), ("Volume", volumes), ("Network", networks)] {
-            items.iter().for_each(|item| add(key, escape_text(item)));
+            items.iter().for_each(|item| add(key, escape_command_text(item)));
         }
         for setting in self.options.environment.list_settings() {
             add("Environment", quote_word(&setting));
@@ -255,7 +255,7 @@ fn continue_lines(words: &[String]) -> String {
 fn quote_word(word: &str) -> String {
     let is_plain = |c: char| c.is_ascii_alphanumeric() || "_@%+=:,./-$".contains(c);
     if !word.is_empty() && word.chars().all(is_plain) {
-        return escape_text(word);
+        return escape_command_text(word);
     }
-    quote_text(word).replace('\t', "\\t")
+    quote_command_word(word).replace('\t', "\\t")
 }

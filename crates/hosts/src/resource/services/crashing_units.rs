@@ -4,29 +4,32 @@
 use super::service::{KIND, UnitState};
 use crate::resource::shared::{FactRequest, Facts};
 
-/// Copies the states of all units.
-pub fn keep_unit_states(planned: &Facts, facts: &mut Facts) {
-    for (request, answer) in planned.iter().filter(|(request, _)| request.kind == KIND.name) {
-        facts.insert(request.clone(), answer.clone());
+/// For a node that is read again while it waits for its turn: gives each unit its state from the time of the plan.
+pub fn keep_unit_states(facts_at_plan: &Facts, fresh_facts: &mut Facts) {
+    for (request, answer) in facts_at_plan.iter().filter(|(request, _)| request.kind == KIND.name) {
+        fresh_facts.insert(request.clone(), answer.clone());
     }
 }
 
-/// Keeps the planned state of each unit that has begun or ceased to crash, if systemd or the plan starts it again anyway.
-pub fn overlook_crashes(planned: &Facts, facts: &mut Facts, is_restarted: impl Fn(&str) -> bool) {
-    for (request, answer) in planned.iter().filter(|(request, _)| request.kind == KIND.name) {
+/// For the check right before an apply: does the same only for a unit that has begun or ceased to crash, and that systemd or the plan starts
+/// again anyway.
+pub fn overlook_crashes(facts_at_plan: &Facts, fresh_facts: &mut Facts, will_restart: impl Fn(&str) -> bool) {
+    for (request, answer) in facts_at_plan.iter().filter(|(request, _)| request.kind == KIND.name) {
         let Some(unit) = request.args.first() else { continue };
-        let (Ok(then), Ok(now)) = (UnitState::read(planned, unit), UnitState::read(facts, unit)) else { continue };
+        let (Ok(then), Ok(now)) = (UnitState::read(facts_at_plan, unit), UnitState::read(fresh_facts, unit)) else {
+            continue;
+        };
 
-        let will_run = is_restarted(unit) || now.is_up() || now.active == "activating";
+        let will_run = will_restart(unit) || now.is_up() || now.active == "activating";
         if (then.is_crashing() || now.is_crashing()) && will_run && then.has_same_setup(&now) {
-            facts.insert(request.clone(), answer.clone());
+            fresh_facts.insert(request.clone(), answer.clone());
         }
     }
 }
 
-/// Forgets the earlier crashes of the units that the run has not restarted.
-pub fn overlook_restarts(facts: &mut Facts, is_restarted: impl Fn(&str) -> bool) {
-    let is_meant =
-        |request: &FactRequest| request.kind == KIND.name && !request.args.iter().any(|unit| is_restarted(unit));
-    facts.simulate_each(is_meant, |_, state: &mut UnitState| state.restarts = None);
+/// For the check after an apply: clears systemd's count of automatic restarts for the units that the run has left alone.
+pub fn clear_restart_counts(facts: &mut Facts, was_restarted: impl Fn(&str) -> bool) {
+    let is_untouched_unit =
+        |request: &FactRequest| request.kind == KIND.name && !request.args.iter().any(|unit| was_restarted(unit));
+    facts.simulate_each(is_untouched_unit, |_, state: &mut UnitState| state.restarts = None);
 }

@@ -1,7 +1,7 @@
 //! The attributes of a `timer`, and the texts of its two units.
 
 use super::unit;
-use super::unit_text::{format_unit_value, quote_text};
+use super::unit_text::{format_unit_value, quote_command_word};
 use crate::resource::shared::*;
 
 #[derive(Attributes)]
@@ -60,7 +60,7 @@ impl TimerAttributes {
             text += &format!("EnvironmentFile={}\n", find_command_path(name).replace('%', "%%"));
         }
         let code = if is_secret { r#"eval "unset SUIL_JOB; $SUIL_JOB""# } else { command };
-        Ok(format!("{text}ExecStart=/bin/sh -c {}\n", quote_text(code)))
+        Ok(format!("{text}ExecStart=/bin/sh -c {}\n", quote_command_word(code)))
     }
 
     pub fn format_timer_unit(&self, from: &ResourceAttributes<'_>, name: &str) -> Result<String, Problem> {

@@ -1,4 +1,4 @@
-//! Values in unit files of systemd. A value never ends its line, and systemd replaces nothing in it.
+//! Escapes values for unit files, so that none can end its line, and systemd expands no `%` or `$` in it.
 
 use crate::resource::shared::ResourceAttributes;
 use suil_base::core::Problem;
@@ -17,7 +17,7 @@ pub fn format_unit_value(from: &ResourceAttributes<'_>, key: &str, text: &str) -
 }
 
 /// Text of a command line in which systemd replaces nothing.
-pub fn escape_text(text: &str) -> String {
+pub fn escape_command_text(text: &str) -> String {
     text.replace('%', "%%").replace('$', "$$")
 }
 
@@ -28,16 +28,16 @@ pub fn quote_path(path: &str) -> String {
 }
 
 /// One word of a command line, in quotes.
-pub fn quote_text(text: &str) -> String {
+pub fn quote_command_word(text: &str) -> String {
     quote_path(text).replace('$', "$$")
 }
 
 #[cfg(test)]
 mod tests {
-    use super::quote_text;
+    use super::quote_command_word;
 
     #[test]
     fn a_quoted_text_stays_on_its_line() {
-        assert_eq!(quote_text("a\rUser=0\n%u\\"), r#""a\rUser=0\n%%u\\""#);
+        assert_eq!(quote_command_word("a\rUser=0\n%u\\"), r#""a\rUser=0\n%%u\\""#);
     }
 }

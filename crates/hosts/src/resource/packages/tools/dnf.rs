@@ -23,7 +23,7 @@ pub const RULES: ToolRules = ToolRules {
     find_lack: RepositorySettings::find_key_lack,
 };
 
-/// Reads lines of `name epoch version release arch`, separated by tabs, with a sign in front. Messages have no tabs and
+/// Reads lines of `name epoch version release arch`, separated by tabs, optionally after `=` and a tab. Messages have no tabs and
 /// are ignored.
 pub fn parse_rpm(lines: &str) -> InstalledPackage {
     let mut out = InstalledPackage::default();
@@ -43,6 +43,7 @@ pub fn parse_rpm(lines: &str) -> InstalledPackage {
     out
 }
 
+/// The line that [`parse_rpm`] would read after an installation, for simulated facts.
 fn format_installed(name: &str, version: &str) -> String {
     let (epoch, rest) = version.split_once(':').unwrap_or(("0", version));
     let (version, release) = rest.split_once('-').unwrap_or((rest, "1"));

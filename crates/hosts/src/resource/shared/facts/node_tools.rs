@@ -3,10 +3,10 @@
 use crate::resource::shared::{Choice, FactRequest, Facts, Fields, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
-/// The program that writes the node's list.
+/// The program that writes the node's list of managed resources.
 pub const LIST_TOOL: &str = "awk";
 
-/// Whether a node has a program. The facts of tests omit it, and then have the program.
+/// Whether a node has a program. If a test omits the field, the program counts as installed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 pub enum ToolState {
     #[choice(word = "yes")]
@@ -29,7 +29,7 @@ pub fn request_tools(resource: &dyn Resource) -> impl Iterator<Item = FactReques
     resource.tools().into_iter().map(request_tool)
 }
 
-/// True if the node has said that it lacks the program. Tests of modules do not ask.
+/// True if the node has said that it lacks the program. Without an answer, as in tests of modules, it counts as installed.
 pub fn lacks_tool(facts: &Facts, name: &str) -> bool {
     facts.read(&request_tool(name)).is_ok_and(|tool: ToolFact| tool.found == ToolState::Missing)
 }

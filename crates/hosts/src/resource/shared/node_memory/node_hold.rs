@@ -25,7 +25,7 @@ struct HoldFact {
 impl NodeHold {
     pub const LIFT_SCRIPT: &str = "hold_store ''\n";
 
-    /// All names of a machine share its hold.
+    /// It names no node, so nodes that are the same machine share one hold.
     pub fn request() -> FactRequest {
         FactRequest::typed::<HoldFact>("hold", ["-"])
     }
@@ -33,6 +33,7 @@ impl NodeHold {
     /// Returns `None` if the node has no hold, or if that has ended. A hold that cannot be read still holds.
     pub fn read(facts: &Facts) -> Option<NodeHold> {
         let request = NodeHold::request();
+        // A node that was not asked has no hold.
         facts.get(&request)?;
         let parsed = match facts.read(&request) {
             Ok(HoldFact { hold }) if hold.is_empty() => return None,
@@ -46,7 +47,7 @@ impl NodeHold {
     }
 
     pub fn to_script(&self) -> String {
-        // Only a map whose keys are not texts can fail.
+        // This struct always serializes.
         format!("hold_store {}\n", shell::quote(&serde_json::to_string(self).unwrap_or_default()))
     }
 

@@ -1,11 +1,11 @@
-//! An edit of a file that the data has declared.
+//! What a node remembers of a resource that edits a part of a file, such as a `line`, so that suil can revert it once it has left the data.
 
 use super::{JsonEntry, build_node_key};
 use crate::resource::shared::{BuiltResource, FactRequest, Fields, FileContent, Resource, ResourceId, build_resource};
 use serde::{Deserialize, Serialize};
 use suil_base::core::{PlainValue, Problem};
 
-/// It is needed to take the edit back when it has left the data. An edit with a secret is not remembered.
+/// An edit with a secret is not remembered.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RememberedEdit {
     pub id: ResourceId,
@@ -39,8 +39,7 @@ impl RememberedEdit {
         build_resource(self.id.kind(), &self.path, &attributes, content, None)
     }
 
-    /// True if `new` is a later version of this edit that would not find its result: a `line` without `match` that begins with the
-    /// same word, or a `replace` with another text.
+    /// True if `new` is a later version of this edit, which would leave the text of this one in the file.
     pub fn is_replaced_by(&self, new: &dyn Resource) -> bool {
         let new_id = new.id();
         if new_id.kind() != self.id.kind() || new_id.find_edited_file() != self.id.find_edited_file() {
@@ -55,10 +54,12 @@ impl RememberedEdit {
         };
         let find_text = |edit: &dyn Resource| read(edit, "text").or_else(|| read(edit, "with"));
 
-        match new_id == self.id {
-            true => find_text(&*old) != find_text(new),
-            false => old.is_wanted() && find_first_word(&*old).is_some_and(|word| find_first_word(new) == Some(word)),
+        if new_id == self.id {
+            // A `replace` with the same pattern has another text.
+            return find_text(&*old) != find_text(new);
         }
+        // Two `line`s without `match` begin with the same word.
+        old.is_wanted() && find_first_word(&*old).is_some_and(|word| find_first_word(new) == Some(word))
     }
 
     /// The arguments of `keep_before_edit`: the name of the copy, and the file.

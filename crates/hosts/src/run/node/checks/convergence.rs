@@ -71,7 +71,7 @@ impl NodeRun<'_> {
         }
 
         let NodeRun { runner, plan, planned_node, output_filter, .. } = self;
-        crashing_units::overlook_restarts(&mut planned_node.facts, |unit| plan.restarts_unit(unit));
+        crashing_units::clear_restart_counts(&mut planned_node.facts, |unit| plan.restarts_unit(unit));
         let remaining = planned_node.desired.plan_again(&planned_node.facts, plan);
         let services = match ServiceReports::build_script(&remaining, began.elapsed().as_secs() + 1) {
             Some(script) => {
