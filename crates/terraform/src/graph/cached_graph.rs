@@ -90,8 +90,8 @@ fn get_graph_stamp(entry: &ListedFile) -> Option<FileStamp> {
 
 /// The cached graph of an earlier scan.
 pub fn read_graph_file(root: &Path) -> Option<CachedGraph> {
-    let (head, whole): (GraphCacheKey, SerializedGraph) = read_cache_file(&root.join(".suil").join(GRAPH))?;
-    Some(CachedGraph { head, graph: whole.into() })
+    let (head, SerializedGraph(graph)) = read_cache_file(&root.join(".suil").join(GRAPH))?;
+    Some(CachedGraph { head, graph })
 }
 
 impl CachedGraph {
@@ -137,7 +137,7 @@ pub fn save_scan(
     let extra = seen.files.iter().filter(|(path, _)| told(path));
     let head =
         GraphCacheKey { listing: digest, extra: extra.map(|(path, (stamp, _))| (path.clone(), *stamp)).collect() };
-    write_cache_file(&folder.join(GRAPH), &(head, SerializedGraphRef::from_graph(graph)));
+    write_cache_file(&folder.join(GRAPH), &(head, SerializedGraphRef(graph)));
 }
 
 /// Reads a cache file; `None` if it is incomplete, of another version or not the user's own.

@@ -2,43 +2,34 @@
 
 use crate::graph::{
     ComputedBlock, Edge, EnvVarValues, Graph, GraphHost, GraphWarning, HostRead, ModulePath, Stack, StackDiscovery,
-    StackRunPolicy, StateBackend, StateBlock, TerraformInputs, TerraformModule,
+    StackRunPolicy, StateBackend, StateBlock, TerraformInputs, TerraformModule, TreeSymlink,
 };
-use serde::{Deserialize, Serialize};
+use crate::store::PlannedReads;
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// A graph to be written.
 #[derive(Serialize)]
-pub struct SerializedGraphRef<'a> {
-    repo: &'a str,
-    sha: &'a Option<String>,
-    tree_hash: &'a str,
-    stacks: Vec<SerializedStack>,
-    modules: &'a [TerraformModule],
-    nodes: &'a Option<Vec<GraphHost>>,
-    edges: &'a [Edge],
-    /// Each warning with its help.
-    warnings: Vec<(&'a GraphWarning, &'a Option<String>)>,
-    policy: &'a StackRunPolicy,
-    discovery: &'a StackDiscovery,
-    closed: &'a BTreeMap<String, String>,
-    state_blocks: &'a [StateBlock],
-    computed_blocks: &'a [ComputedBlock],
-    unordered_reads: &'a [Edge],
-    module_paths: &'a [ModulePath],
-}
+pub struct SerializedGraphRef<'a>(#[serde(with = "GraphFields")] pub &'a Graph);
 
 /// A graph that was read.
 #[derive(Deserialize)]
-pub struct SerializedGraph {
+pub struct SerializedGraph(#[serde(with = "GraphFields")] pub Graph);
+
+/// How each field of [`Graph`] is cached. It does not compile if a field is missing.
+#[derive(Serialize, Deserialize)]
+#[serde(remote = "Graph")]
+struct GraphFields {
     repo: String,
     sha: Option<String>,
     tree_hash: String,
-    stacks: Vec<SerializedStack>,
+    #[serde(serialize_with = "serialize_stacks", deserialize_with = "deserialize_stacks")]
+    stacks: Vec<Stack>,
     modules: Vec<TerraformModule>,
     nodes: Option<Vec<GraphHost>>,
     edges: Vec<Edge>,
-    warnings: Vec<(GraphWarning, Option<String>)>,
+    #[serde(serialize_with = "serialize_warnings", deserialize_with = "deserialize_warnings")]
+    warnings: Vec<GraphWarning>,
     policy: StackRunPolicy,
     discovery: StackDiscovery,
     closed: BTreeMap<String, String>,
@@ -46,6 +37,29 @@ pub struct SerializedGraph {
     computed_blocks: Vec<ComputedBlock>,
     unordered_reads: Vec<Edge>,
     module_paths: Vec<ModulePath>,
+    // These two are searched for in each run.
+    #[serde(skip)]
+    links: Vec<TreeSymlink>,
+    #[serde(skip)]
+    planned_reads: PlannedReads,
+}
+
+fn serialize_stacks<S: Serializer>(stacks: &[Stack], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(stacks.iter().cloned().map(SerializedStack::from))
+}
+
+fn deserialize_stacks<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<Stack>, D::Error> {
+    Ok(Vec::<SerializedStack>::deserialize(deserializer)?.into_iter().map(Stack::from).collect())
+}
+
+/// Writes each warning with its help.
+fn serialize_warnings<S: Serializer>(warnings: &[GraphWarning], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(warnings.iter().map(|warning| (warning, &warning.help)))
+}
+
+fn deserialize_warnings<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Vec<GraphWarning>, D::Error> {
+    let warnings = Vec::<(GraphWarning, Option<String>)>::deserialize(deserializer)?;
+    Ok(warnings.into_iter().map(|(warning, help)| GraphWarning { help, ..warning }).collect())
 }
 
 #[derive(Serialize, Deserialize)]
@@ -73,89 +87,6 @@ struct SerializedStack {
     prevent_destroy: bool,
     watch_globs: Vec<String>,
     host_reads: Vec<HostRead>,
-}
-
-impl<'a> SerializedGraphRef<'a> {
-    pub fn from_graph(graph: &'a Graph) -> SerializedGraphRef<'a> {
-        let Graph {
-            repo,
-            sha,
-            tree_hash,
-            stacks,
-            modules,
-            nodes,
-            edges,
-            warnings,
-            policy,
-            discovery,
-            closed,
-            state_blocks,
-            computed_blocks,
-            unordered_reads,
-            module_paths,
-            links: _,
-            planned_reads: _,
-        } = graph;
-        SerializedGraphRef {
-            repo,
-            sha,
-            tree_hash,
-            stacks: stacks.iter().cloned().map(SerializedStack::from).collect(),
-            modules,
-            nodes,
-            edges,
-            warnings: warnings.iter().map(|warning| (warning, &warning.help)).collect(),
-            policy,
-            discovery,
-            closed,
-            state_blocks,
-            computed_blocks,
-            unordered_reads,
-            module_paths,
-        }
-    }
-}
-
-impl From<SerializedGraph> for Graph {
-    fn from(whole: SerializedGraph) -> Graph {
-        let SerializedGraph {
-            repo,
-            sha,
-            tree_hash,
-            stacks,
-            modules,
-            nodes,
-            edges,
-            warnings,
-            policy,
-            discovery,
-            closed,
-            state_blocks,
-            computed_blocks,
-            unordered_reads,
-            module_paths,
-        } = whole;
-        Graph {
-            repo,
-            sha,
-            tree_hash,
-            stacks: stacks.into_iter().map(Stack::from).collect(),
-            modules,
-            nodes,
-            edges,
-            warnings: warnings.into_iter().map(|(warning, help)| GraphWarning { help, ..warning }).collect(),
-            policy,
-            discovery,
-            closed,
-            state_blocks,
-            computed_blocks,
-            unordered_reads,
-            module_paths,
-            // They are searched for in each run.
-            links: Vec::new(),
-            planned_reads: Default::default(),
-        }
-    }
 }
 
 macro_rules! impl_stack_conversions {
