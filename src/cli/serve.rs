@@ -3,8 +3,7 @@
 use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::stack_tree::StackTreeArgs;
-use crate::serve::manage_keys;
-use crate::serve::{self, ServeOptions};
+use crate::serve::{self, ServeOptions, manage_keys};
 use std::net::SocketAddr;
 use std::path::PathBuf;
 

@@ -18,9 +18,8 @@ use std::time::Duration;
 use suil_base::core::PlainValue;
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
 use suil_github::http::headers::{find_cookie, set_headers};
-use suil_github::server::authentication;
 use suil_github::server::authentication::{ApiCaller, VisibleRepos};
-use suil_github::server::{github_routes, served_graphs};
+use suil_github::server::{authentication, github_routes, served_graphs};
 
 const COOKIE: &str = "suil";
 /// The longest form that is accepted, in bytes.

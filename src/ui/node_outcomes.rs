@@ -4,8 +4,7 @@ use super::node_names::wrap_nodes;
 use super::{Paint, terminal_text::measure_width};
 use suil_base::core::plural::format_count;
 use suil_base::core::problem::ProblemKind;
-use suil_hosts::run::NodeHealth;
-use suil_hosts::run::NodeOutcome;
+use suil_hosts::run::{NodeHealth, NodeOutcome};
 
 /// The width of a list of nodes. The end of their run is in the last line.
 const WIDTH: usize = 50;

@@ -2,8 +2,7 @@
 
 use super::node_names::wrap_nodes;
 use super::own_names::{NodeAddresses, OwnNames, SharedText};
-use suil_base::core::Advice;
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{Advice, Problem, Problems};
 
 /// The width of a list of nodes in a note.
 const WIDTH: usize = 72;

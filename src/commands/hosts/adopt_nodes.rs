@@ -12,9 +12,8 @@ use std::time::Duration;
 use suil_base::core::{PlainValue, Problem, Problems, file, shell};
 use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 use suil_hosts::node::UserScript;
-use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::{CommandReply, RemoteCommand};
+use suil_hosts::run::{CommandReply, RemoteCommand, RunMode};
 use suil_import::adopt::{AdoptedNode, NodeAnswer};
 
 /// The longest time that the reading of one node may take.

@@ -6,8 +6,7 @@ use crate::project::CliContext;
 use crate::ui::{self, ExitKind, node_problems::combine_problems};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, problem::ProblemKind};
-use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::driver::SelectedTargets;
+use suil_hosts::run::driver::{HostDriver, SelectedTargets};
 
 use suil_hosts::run::{CommandReplies, CommandReply, CommandSteps, HostRunResult, NodeOutcome};
 

@@ -5,9 +5,8 @@ use suil_base::core::hidden_characters::write_yaml;
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::module::RESOURCE_FACTS;
 use suil_hosts::plan::{EnvironmentRollout, RolloutLimits};
-use suil_hosts::run::RunMode;
 use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::{HostRunOptions, driver::RoundPlanner};
+use suil_hosts::run::{HostRunOptions, RunMode, driver::RoundPlanner};
 
 use super::{read_args::ReadArgs, rollout_args::UnreachableArgs};
 use crate::commands::CliResult;

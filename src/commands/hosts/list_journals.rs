@@ -9,8 +9,7 @@ use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problems};
 use suil_hosts::plan::undo::UndoPlan;
 use suil_hosts::run::command::undo_nodes::{NodeJournal, UndoChoice};
-use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::driver::SelectedTargets;
+use suil_hosts::run::driver::{HostDriver, SelectedTargets};
 
 pub const QUESTION: &str = "Delete these runs from the journals?";
 

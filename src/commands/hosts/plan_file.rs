@@ -1,8 +1,7 @@
 //! Writes the plan of a dry run to a file, for `suil apply --plan FILE`.
 
 use super::apply_nodes::ApplyOptions;
-use crate::project::SelectionArgs;
-use crate::project::invocation;
+use crate::project::{SelectionArgs, invocation};
 use crate::ui;
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -12,8 +11,7 @@ use suil_base::core::{
 
 use suil_hosts::plan::saved_plan::{OWN, PlanDigestKey, PlanOrigin, PlanSelection, SavedPlan};
 use suil_hosts::run::SavedForm;
-use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::driver::PlannedRound;
+use suil_hosts::run::driver::{HostDriver, PlannedRound};
 
 /// Checks that a plan can be written to `path`.
 ///

@@ -1,7 +1,6 @@
 //! The end of an apply: how it ended by node, the problems, the exit code.
 
-use suil_hosts::run::driver::ExpectedPlan;
-use suil_hosts::run::driver::HostDriver;
+use suil_hosts::run::driver::{ExpectedPlan, HostDriver};
 
 use crate::ui::{self, ExitKind, Paint, node_problems::combine_problems, own_names::NodeAddresses};
 use std::collections::{BTreeMap, BTreeSet};

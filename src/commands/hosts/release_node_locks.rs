@@ -8,10 +8,9 @@ use crate::ui::{self, ExitKind, OutputFormat, Paint};
 use suil_base::core::plural::format_count;
 use suil_base::core::{Problem, Problems};
 use suil_hosts::catalogue::NodeSelection;
-use suil_hosts::run::RunMode;
+use suil_hosts::run::{LockStatus, RunMode, UnlockResult};
 
 use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::{LockStatus, UnlockResult};
 
 const QUESTION: &str = "Release these locks?";
 

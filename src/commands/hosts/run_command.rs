@@ -10,11 +10,9 @@ use std::time::Duration;
 use suil_base::core::{Problem, Problems, file, problem::ProblemKind, shell};
 use suil_hosts::catalogue::{NodeSelection, find_application_node};
 use suil_hosts::node::{NodeTarget, PrivilegeEscalation, UserScript};
-use suil_hosts::run::RunMode;
 use suil_hosts::run::command::remote_command::tolerate_unreachable;
 use suil_hosts::run::driver::HostDriver;
-use suil_hosts::run::{CommandReply, CommandSteps, RemoteCommand};
-use suil_hosts::run::{HostRunOptions, driver::SelectedTargets};
+use suil_hosts::run::{CommandReply, CommandSteps, HostRunOptions, RemoteCommand, RunMode, driver::SelectedTargets};
 
 /// The command to run, its nodes, and its options.
 #[derive(Debug)]

@@ -11,17 +11,15 @@ use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use crate::project::{CliContext, SelectionArgs};
 use crate::ui::{self, ExitKind, OutputFormat, Paint, plan::PlanForm};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::OriginalVerb;
-use suil_hosts::run::RunMode;
+use suil_base::core::{OriginalVerb, PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_hosts::run::driver::{HostDriver, UndoRound};
 use suil_hosts::run::record::planning_note::{read_planning_note, remove_planning_note};
+use suil_hosts::run::{HostRunResult, NodeHealth, NodeOutcome, PlannedRun, RunMode};
 
-use suil_base::core::{PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::plan::PlanDocument;
 use suil_hosts::run::command::undo_nodes::UndoChoice;
 use suil_hosts::run::record::run_history::{RunHistory, RunRecord};
-use suil_hosts::run::{HostRunResult, NodeHealth, NodeOutcome, PlannedRun};
 
 #[derive(clap::Args, Debug)]
 pub struct UndoOptions {

@@ -9,8 +9,7 @@ use crate::project::stacks::stack_discovery::{
 use crate::project::stacks::stack_selection::resolve_stack_keys;
 use crate::project::stacks::stack_tree::{self, ChangedPaths, ChangedPathsArgs, StackTree, StackTreeArgs};
 use crate::ui::{self, ExitKind, OutputFormat, Paint};
-use suil_base::core::hidden_characters;
-use suil_base::core::{Mask, PlainValue, Problem};
+use suil_base::core::{Mask, PlainValue, Problem, hidden_characters};
 use suil_terraform::graph::{self, AffectedQuery, AffectedSet, OtherChanges, WarningCode};
 
 /// The largest number of jobs that GitHub creates from one matrix.

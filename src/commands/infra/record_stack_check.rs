@@ -1,12 +1,11 @@
 //! Records the result of a check of a planned stack.
 
 use crate::commands::CliResult;
-use crate::project::invocation;
 use crate::project::stacks::stack_context::to_graph_key;
 use crate::project::stacks::stack_settings::read_variable_or_alias;
 use crate::project::stacks::stack_tree::{self, StackTreeArgs};
 use crate::project::stacks::tree_root;
-use crate::project::{CliContext, settings};
+use crate::project::{CliContext, invocation, settings};
 use crate::ui::{self, ExitKind};
 use std::path::PathBuf;
 use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file};

@@ -1,10 +1,9 @@
 //! A tree whose layers belong to nodes. Each layer is planned and applied as a run of one stack.
 
 use super::held_stack::HeldStack;
-use crate::project::CliContext;
-use crate::project::invocation;
 use crate::project::stacks::stack_context::{ConcurrencyArgs, StackContext};
 use crate::project::stacks::stack_tree::{self, StackTreeArgs};
+use crate::project::{CliContext, invocation};
 use std::path::Path;
 use suil_base::core::{Cancellation, Mask, Problem, Result, file_lock::FileLock, folder_lock, problem::ProblemKind};
 use suil_terraform::driver::{TerraformTool, terraform_command::is_any_running};

@@ -7,10 +7,9 @@ use super::stack_discovery::{
 use super::stack_selection::{StackSelection, resolve_stack_keys};
 use super::stack_tree::{self, ChangedPaths, StackTree, StackTreeArgs};
 use super::{layer_run, stack_settings::read_stack_environment};
-use crate::project::CliContext;
-use crate::project::invocation;
 use crate::project::settings::read_variable;
 use crate::project::stop_signals::listen_for_stop_signals;
+use crate::project::{CliContext, invocation};
 use crate::ui;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

@@ -1,9 +1,8 @@
 //! Reads the settings for running stacks from the environment.
 
 use super::{envelope_keys, layer_options, layer_run};
-use crate::project::CliContext;
-use crate::project::invocation;
 use crate::project::settings::{self, read_variable};
+use crate::project::{CliContext, invocation};
 use crate::ui::OutputFormat;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};

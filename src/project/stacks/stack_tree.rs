@@ -10,8 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use suil_base::core::{Mask, Problem, Problems, ScanTime, problem::ProblemKind};
 use suil_base::git::{GitChange, GitRefs, GitRepository};
-use suil_terraform::graph::watch_root_config;
-use suil_terraform::graph::{self, Graph, TreeListing};
+use suil_terraform::graph::{self, Graph, TreeListing, watch_root_config};
 use suil_terraform::layer::TreeOptions;
 
 /// The options for the place and the name of a tree.

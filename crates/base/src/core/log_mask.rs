@@ -3,8 +3,7 @@
 //! A script may quote a secret several times: for sed, for the shell of another user, and as an argument. So this mask
 //! compares texts without the characters that quoting adds.
 
-use super::secret_digest::HIDDEN_SECRET;
-use super::secret_digest::{DigestForm, restate};
+use super::secret_digest::{DigestForm, HIDDEN_SECRET, restate};
 use super::{SubstringSet, mask::mask_url_passwords};
 use lazy_regex::{Lazy, Regex, lazy_regex};
 use parking_lot::RwLock;

@@ -1,8 +1,7 @@
 //! Describes a checkout so that another clone can later tell whether it has the same work, even without the commit.
 
 use super::{GitRepository, WORKSPACE_PATHS, is_workspace_path, to_text};
-use crate::core::CollectMap;
-use crate::core::digest;
+use crate::core::{CollectMap, digest};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 

@@ -7,8 +7,7 @@ use crate::store::clone_cache::branch_ref;
 use crate::store::resolved_change::{ResolvedChange, ResolvedStack};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_terraform::graph::watch_changed_settings;
-use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FILE};
+use suil_terraform::graph::{self, AffectedQuery, AffectedReason, Graph, ROOT_FILE, watch_changed_settings};
 
 impl ChangeResolver<'_> {
     /// The affected stacks that the base branch has changed since the merge base, or since the merge.

@@ -1,7 +1,6 @@
 //! The content of check runs: names, titles and conclusions for the stacks of a commit.
 
-use super::markdown::format_run_url;
-use super::markdown::{code_block, cut_lines};
+use super::markdown::{code_block, cut_lines, format_run_url};
 use super::pull_view::{ApplyStatus, CommitView, PlanStatus, StackView};
 use crate::store::resolved_change::CheckAnnotation;
 use serde_json::{Value, json};

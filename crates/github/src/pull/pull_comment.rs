@@ -1,7 +1,6 @@
 //! The comment that the server keeps in a pull request: a table of the affected stacks, and their plans.
 
-use super::markdown::format_run_url;
-use super::markdown::{code_block, code_span, cut_lines, escape_html};
+use super::markdown::{code_block, code_span, cut_lines, escape_html, format_run_url};
 use super::pull_view::{ApplyStatus, CommitView, PlanStatus, StackView};
 use crate::store::resolved_change::{HostChanges, ResolveFailure};
 use suil_base::core::OrderBy;

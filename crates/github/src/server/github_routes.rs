@@ -1,12 +1,11 @@
 //! The routes of a GitHub server that change something: webhooks, runners, keys, locks, drift.
 
-use super::access_routes;
 use super::authentication::{ApiCaller, find_session_id, require_scope};
 use super::github_api::GithubApi;
 use super::manual_runs::{ManualRunRequest, begin_manual_run, put_manual_result};
 use super::runner_api::{self, CheckRequest, RegisterRequest, RunnerCall};
-use super::sign_in;
 use super::webhooks::{MAX_BODY, WebhookAnswer, WebhookHeaders, receive_webhook};
+use super::{access_routes, sign_in};
 use crate::api::repository::Repository;
 use crate::http::api_response::{ApiError, ApiResponse, ApiResult};
 use crate::http::headers::find_cookie;

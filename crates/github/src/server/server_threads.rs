@@ -1,7 +1,6 @@
 //! The threads of a server: its workers, its lease and its periodic work.
 
-use super::reconcile;
-use super::workers;
+use super::{reconcile, workers};
 use crate::store::github_server::GithubServer;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};

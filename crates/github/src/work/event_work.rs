@@ -21,8 +21,7 @@ use crate::store::work_queue::{WorkItem, WorkKind};
 use chrono::TimeDelta;
 use std::collections::BTreeSet;
 use suil_base::core::{Problem, clock};
-use suil_terraform::graph::record_stacks;
-use suil_terraform::graph::{self, AffectedQuery, ROOT_FILE};
+use suil_terraform::graph::{self, AffectedQuery, ROOT_FILE, record_stacks};
 use suil_terraform::store::{AuditAction, AuditEntry, StackRunTrigger, new_id};
 
 /// The pause before an event is looked at again that arrived before GitHub's answer.

@@ -2,8 +2,7 @@
 
 use super::pull_locks::{describe_holder, find_foreign_locks};
 use crate::api::repository::Repository;
-use crate::api::repository_api::EnvironmentState;
-use crate::api::repository_api::{BranchActivity, PullRequest, PullRequestReview, parse_time};
+use crate::api::repository_api::{BranchActivity, EnvironmentState, PullRequest, PullRequestReview, parse_time};
 use crate::api::work_error::WorkError;
 use crate::pull::apply_gate::{
     CommandOrigin, GateFacts, GateFailure, GateMoment, OwnedStacks, PullFacts, ReviewFacts, StackFacts,

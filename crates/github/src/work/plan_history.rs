@@ -2,8 +2,7 @@
 
 use crate::job::job_result::{ApprovedSource, ShownPlan};
 use crate::store::github_server::GithubServer;
-use crate::store::pull_rows;
-use crate::store::repositories;
+use crate::store::{pull_rows, repositories};
 use chrono::{DateTime, Utc};
 use suil_base::core::Problem;
 use suil_terraform::stacks::ApprovedPlan;

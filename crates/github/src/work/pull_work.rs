@@ -18,8 +18,7 @@ use crate::store::queue_job::{QueueJob, WorkScope};
 use crate::store::resolved_change::{ResolvedChange, ResolvedStack};
 use chrono::DateTime;
 use std::collections::BTreeSet;
-use suil_base::core::OrderBy;
-use suil_base::core::clock;
+use suil_base::core::{OrderBy, clock};
 use suil_base::git::BareClone;
 use suil_terraform::store::{
     StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackRunTrigger, StackState, StackStatusRow,

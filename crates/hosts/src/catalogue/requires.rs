@@ -1,8 +1,7 @@
 //! The dependencies of modules, from `requires.yaml`.
 
 use super::module_graph::ModuleGraph;
-use crate::library::{ModuleDir, ModuleLibrary};
-use crate::library::{ModuleOrigin, STAYS_WITH_ANSIBLE};
+use crate::library::{ModuleDir, ModuleLibrary, ModuleOrigin, STAYS_WITH_ANSIBLE};
 use suil_base::core::{Place, Problem, Problems, Result};
 
 /// Reads the dependencies of all modules.

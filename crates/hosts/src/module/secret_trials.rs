@@ -4,8 +4,7 @@ use super::module_config::RevealedConfig;
 use super::{Module, ModuleConfig};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::OrderBy;
-use suil_base::core::{PlainValue, Result, secret_digest::HIDDEN_SECRET};
+use suil_base::core::{OrderBy, PlainValue, Result, secret_digest::HIDDEN_SECRET};
 use suil_base::data::secret::NO_KEY;
 use zeroize::Zeroizing;
 

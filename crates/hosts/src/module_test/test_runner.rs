@@ -3,8 +3,7 @@
 use super::test_case::{ModuleTestCase, ModuleTestResource};
 use crate::module::{Module, ModuleConfig};
 use crate::plan::{desired_state::build_module_facts, module_input::ModuleInput, operation_order};
-use crate::resource::add_absent_facts;
-use crate::resource::{self, FactAnswer, Facts, FileContent, Resource};
+use crate::resource::{self, FactAnswer, Facts, FileContent, Resource, add_absent_facts};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::differences::LineDiff;

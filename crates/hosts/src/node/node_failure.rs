@@ -3,8 +3,7 @@
 use super::transport::ssh_errors::classify_ssh_error;
 use super::{NodeTarget, Transport, transport::ssh_options};
 use std::time::Duration;
-use suil_base::core::Advice;
-use suil_base::core::{Problem, duration::format_duration};
+use suil_base::core::{Advice, Problem, duration::format_duration};
 
 /// A problem with a node. The reason decides what the run does about it.
 #[derive(Clone, Debug)]

@@ -1,9 +1,8 @@
 //! The connection settings of one node.
 
-use super::JournalLimits;
-use super::SshDestination;
 use super::transport::host_key::parse_host_key;
 use super::transport::prompts::AskpassSettings;
+use super::{JournalLimits, SshDestination};
 use crate::resource::ServiceGuard;
 use std::sync::Arc;
 use std::time::Duration;

@@ -10,10 +10,9 @@ pub use secret_files::{DeclaredAccess, find_secret_file};
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::implied_triggers::ImpliedTriggers;
-use super::{EarlierName, node_memory::NodeMemory, remembered_triggers::RemovalTriggers};
 use super::{
-    Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts, module_input::ModuleInput,
-    operation_order,
+    EarlierName, Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts,
+    module_input::ModuleInput, node_memory::NodeMemory, operation_order, remembered_triggers::RemovalTriggers,
 };
 use crate::catalogue::{NodeEntry, UnreplacedVariable};
 use crate::module::{

@@ -5,8 +5,7 @@ use super::{NodePlan, Operation};
 use crate::module::FactDifference;
 use crate::resource::node_text::redact::HIDDEN;
 use crate::resource::{OperationVerb, Resource};
-use suil_base::core::{Advice, NextCommand};
-use suil_base::core::{Mask, PlainValue, Problem};
+use suil_base::core::{Advice, Mask, NextCommand, PlainValue, Problem};
 
 /// The run's knowledge about a remaining difference.
 pub struct DriftEvidence<'a> {

@@ -21,28 +21,24 @@ pub(super) use leftover_rights::StayingRight;
 pub use login_sudo::LoginSudo;
 pub use service_settings::ServiceJobs;
 
-use super::declared_resources::DeclaredResources;
-use super::declared_resources::has_parts;
+use super::declared_resources::{DeclaredResources, has_parts};
 use super::module_input::ModuleInput;
-use crate::resource::TestFact;
 use crate::resource::access_paths::is_firewall_file;
 use crate::resource::accounts::owned_data::OwnedDataFact;
 use crate::resource::files::directory;
 use crate::resource::files::shared_content::{list_own_digests, request_digest};
-use crate::resource::path::PathDigest;
-use crate::resource::path::is_below;
+use crate::resource::path::{PathDigest, is_below};
 use crate::resource::storage::mounts_below::reject_mounts;
 use crate::resource::{
     AccountRules, FactRequest, Facts, PartRules, PlannedEffects, RemovalGuard, RemovalTurn, Resource, ResourceId,
-    find_exclusive_folder,
+    TestFact, find_exclusive_folder,
     node_memory::{ManagedList, ManagedOrigin},
     node_tools::request_tools,
     removal::{Removal, build_removal, to_normal_entry},
 };
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::OrderBy;
-use suil_base::core::shell;
+use suil_base::core::{OrderBy, shell};
 
 /// The module of the operations of `--prune`. No module can have this name, since the facts of the node itself use it.
 pub const PRUNE_MODULE: &str = "suil";

@@ -5,10 +5,9 @@ use crate::resource::packages::package_source;
 use crate::resource::shared::changes::obstacle::ask_for_accounts;
 use crate::resource::shared::facts::node_tools::check_tools;
 use crate::resource::shared::node_text::private_lines::cover_private_lines;
-use crate::resource::shared::path;
 use crate::resource::shared::{
     ChangeNote, Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach,
-    ReplacedFile, Resource, ResourceChange, ResourceId, find_kind,
+    ReplacedFile, Resource, ResourceChange, ResourceId, find_kind, path,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

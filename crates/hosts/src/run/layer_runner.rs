@@ -6,9 +6,8 @@ use super::rounds::{LayerDeferral, LayerDependency, NodeLayerId};
 use super::{HostRunContext, HostRunner};
 use crate::catalogue::output_nodes::OutputNodes;
 use crate::catalogue::{FactDependency, FactSource, FactStore, NodeEntry, Workspace};
-use crate::plan::DesiredState;
 use crate::plan::{
-    CollectedFacts, CollectorKind, ModuleFilter, ModuleSet, ModuleState, NodePlan, Plan, SavedLayerPlan,
+    CollectedFacts, CollectorKind, DesiredState, ModuleFilter, ModuleSet, ModuleState, NodePlan, Plan, SavedLayerPlan,
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -45,8 +45,7 @@ pub use suil_base::core::Cancellation as HostRunCancellation;
 
 use crate::catalogue::{NameGlob, SharedLookups, Workspace};
 use crate::rules::Consents;
-use suil_base::core::OriginalCommand;
-use suil_base::core::Problems;
+use suil_base::core::{OriginalCommand, Problems};
 
 use crate::node::{RevisionCache, SessionContext};
 use crate::plan::{ModuleFilter, ModuleSet, Vault, review::evidence::PlanPurpose};

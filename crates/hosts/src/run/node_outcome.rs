@@ -1,8 +1,7 @@
 //! The result of a node in a run.
 
 use crate::plan::{NodePlan, ON_HOLD};
-use suil_base::core::OriginalCommand;
-use suil_base::core::{Advice, PlainValue, Problem, problem::ProblemKind};
+use suil_base::core::{Advice, OriginalCommand, PlainValue, Problem, problem::ProblemKind};
 
 /// The names of all results, in the order of the last line of output.
 pub const OUTCOME_NAMES: [&str; 6] = ["failed", "in doubt", "not reached", "done", "planned", "nothing to do"];

@@ -1,17 +1,12 @@
 //! Scans a tree and builds its graph.
 
-use super::computed_sources;
-use super::config;
-use super::edges;
 use super::file_reads::{self, FolderOwners, WatchedFiles};
 use super::instances::ResolvedStack;
 use super::layer_scan::LayerTree;
-use super::read_cycles;
 use super::scan_cache::ScanCache;
 use super::scanned_stacks::ScannedStacks;
 use super::scanned_tree::{ScanFindings, ScannedTree};
 use super::stack_index::StackIndex;
-use super::stack_variables;
 use super::state_read_results::StateReadResults;
 use super::state_reads::{StateRead, StateReadFinder};
 use super::symlinks::TreeSymlink;
@@ -20,6 +15,7 @@ use super::terraform_modules::{self, TerraformModules};
 use super::tree_listing::{StampFilter, TreeListing, TreeReader};
 use super::{
     Edge, Graph, GraphWarning, ModulePath, Stack, StateBlock, TerraformModuleOrigin, Vertex, VertexKind, WarningCode,
+    computed_sources, config, edges, read_cycles, stack_variables,
 };
 use crate::hcl::{self, VariableValues};
 use std::collections::{BTreeMap, BTreeSet, HashMap};

@@ -3,8 +3,7 @@
 use super::eval::HclEvaluator;
 use super::hcl_source::HclSource;
 use super::json_syntax::{self, bodies};
-use super::parser;
-use super::{BackendCode, HclItems};
+use super::{BackendCode, HclItems, parser};
 use indexmap::IndexMap;
 use suil_base::core::json_reader::{JsonNode, JsonNodeKind};
 use suil_base::core::{FileId, JsonValue, Place, TextSpan};

@@ -2,9 +2,7 @@
 
 use super::big_float::BigFloat;
 use super::hcl_source::HclSource;
-use super::json_file_references;
 use super::json_syntax::{self, bodies};
-use super::parser;
 use super::references::{
     BackendBlock, BackendSettings, CodePosition, HclLiteral, HclReferences, ModuleCall, join_list, to_position,
 };
@@ -13,6 +11,7 @@ use super::state_references::{
     to_reference, to_template,
 };
 use super::state_uses::find_json_state_uses;
+use super::{json_file_references, parser};
 use std::sync::Arc;
 use suil_base::core::TextSpan;
 use suil_base::core::json_reader::{JsonNode, JsonNodeKind, JsonObject};

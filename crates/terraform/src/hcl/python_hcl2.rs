@@ -3,12 +3,11 @@
 //! Only files that Terraform can read are compared, since the others cannot be rendered. The result of the original is
 //! included if it is certain.
 
-use super::HclVariable;
 use super::eval::{ComputedValue, HclEvaluator};
 use super::hcl_source::HclSource;
 use super::lexer::{HclTokenKind, read_tokens};
-use super::parser;
 use super::syntax_tree::{HclBody, HclExpression, HclExpressionKind, HclTemplatePart};
+use super::{HclVariable, parser};
 use suil_base::core::{FileId, JsonNumber, JsonValue, Place, TextSpan};
 
 /// A part of a file that the original interpreted differently.

@@ -4,11 +4,10 @@
 use super::file_references::{self, FileReferences};
 use super::hcl_source::HclSource;
 use super::json_references::{json_to_literal, read_json_references, read_json_settings};
-use super::json_syntax;
-use super::parser;
 use super::state_references::{self, HclTextPart, RemoteStateRef, VariableValues, read_state_block};
 use super::state_uses::find_state_uses;
 use super::syntax_tree::{HclBlock, HclBody, HclExpression, HclExpressionKind, HclTemplatePart};
+use super::{json_syntax, parser};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;

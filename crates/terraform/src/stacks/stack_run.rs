@@ -14,8 +14,7 @@ use super::{
     restore_removed,
 };
 use crate::driver::terraform_command::{self, TerraformObserver};
-use crate::graph::Graph;
-use crate::graph::{GraphWarning, missing_dependencies::list_missing_dependencies};
+use crate::graph::{Graph, GraphWarning, missing_dependencies::list_missing_dependencies};
 use crate::store::{
     self, ProcessIdentity, StackOutcome, StackPhase, StackRunMode, StackRunRow, StackRunState, StackRunTrigger,
     StackState, StackStatusRow, Store,

@@ -10,8 +10,7 @@ use serde_json::{Map, Value, json};
 use std::collections::BTreeMap;
 use std::io::{Cursor, Read};
 use std::path::Path;
-use suil_base::core::CollectMap;
-use suil_base::core::file;
+use suil_base::core::{CollectMap, file};
 
 /// For each output of a state, whether it is sensitive.
 type OutputMarks = BTreeMap<String, bool>;

@@ -6,9 +6,8 @@ use crate::hcl::{self, HclVariable};
 use crate::layer::unread_files::check_own_variable_files;
 use serde_json::Value;
 use std::path::Path;
-use suil_base::core::file;
 use suil_base::core::file::normalize_path;
-use suil_base::core::{Problem, Result, nearest::is_misspelling, problem::ProblemKind};
+use suil_base::core::{Problem, Result, file, nearest::is_misspelling, problem::ProblemKind};
 
 impl TerraformSession<'_> {
     /// `plan` is the JSON of a plan.

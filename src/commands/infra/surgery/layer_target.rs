@@ -2,12 +2,11 @@
 
 use super::undo_state_edit::warn_interrupted_edits;
 use crate::commands::infra::layer_selection;
-use crate::project::CliContext;
-use crate::project::invocation;
 use crate::project::stacks::stack_context::StackContext;
 use crate::project::stacks::stack_lock::StackLock;
 use crate::project::stacks::stack_tree::{self, StackTreeArgs};
 use crate::project::stacks::{layer_options, layer_run, tree_root};
+use crate::project::{CliContext, invocation};
 use crate::ui;
 use std::cell::{OnceCell, RefCell};
 use std::ops::Deref;

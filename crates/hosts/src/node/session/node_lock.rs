@@ -4,8 +4,7 @@ use super::node_session::NodeSession;
 use super::session_program;
 use crate::node::{NodeFailure, NodeFailureReason};
 use std::time::Duration;
-use suil_base::core::Advice;
-use suil_base::core::{Problem, clock, problem::ProblemKind};
+use suil_base::core::{Advice, Problem, clock, problem::ProblemKind};
 
 /// The timeout for each of these requests.
 const STEP: Duration = Duration::from_secs(30);

@@ -3,8 +3,7 @@
 use super::channel::SessionChannel;
 use super::login::{build_connector, resolve_target, start_session};
 use super::script_answer::ScriptAnswer;
-use super::session_program::SentCode;
-use super::session_program::{self, SessionNonces};
+use super::session_program::{self, SentCode, SessionNonces};
 use super::session_response::SessionResponse;
 use super::text_limit::ResponseMemoryShare;
 use crate::node::system_probe::{SessionGreeting, SystemProbe};

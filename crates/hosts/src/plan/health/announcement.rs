@@ -1,8 +1,7 @@
 //! What a plan says beforehand about the checks of its node, and about the services that will stop. The verdict compares with it.
 
 use super::{HealthChecks, HealthReading, RunningServices, UnitCondition, UnitHealth, shorten_unit};
-use crate::plan::FIREWALLS;
-use crate::plan::{DesiredState, NodePlan, Operation, ServiceStep};
+use crate::plan::{DesiredState, FIREWALLS, NodePlan, Operation, ServiceStep};
 use std::collections::BTreeSet;
 use suil_base::core::PlainValue;
 

@@ -4,8 +4,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
-use suil_base::core::CollectMap;
-use suil_base::core::shell;
+use suil_base::core::{CollectMap, shell};
 
 /// From here on, Linux chooses ports by itself, and a program gets another one at each start.
 const FIRST_EPHEMERAL_PORT: u16 = 32768;

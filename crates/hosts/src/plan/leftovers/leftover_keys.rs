@@ -4,9 +4,8 @@ use super::{Leftover, Leftovers, StayingRight};
 use crate::resource::accounts::authorized_key::find_key_user;
 use crate::resource::accounts::key_removal::list_keys;
 use crate::resource::node_memory::NodeMemory;
-use crate::resource::parse_public_key;
 use crate::resource::removal::build_removal;
-use crate::resource::{Facts, PartRules, Reach, Resource, ResourceId};
+use crate::resource::{Facts, PartRules, Reach, Resource, ResourceId, parse_public_key};
 use std::sync::Arc;
 
 fn is_key(id: &ResourceId) -> bool {

@@ -1,11 +1,10 @@
 //! Symlinks that have left the data, but whose paths existed before. A prune leaves none of them pointing at nothing.
 
 use super::{Leftover, Leftovers, RESTORED};
-use crate::resource::TestFact;
 use crate::resource::links::reverted_link::RevertedLink;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory};
 use crate::resource::path::{ContentDetail, PathState, request_path};
-use crate::resource::{FactRequest, Facts, RemovalTurn, originals::list_replaced_files};
+use crate::resource::{FactRequest, Facts, RemovalTurn, TestFact, originals::list_replaced_files};
 use std::sync::Arc;
 
 impl Leftovers {

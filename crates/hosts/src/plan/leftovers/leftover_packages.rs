@@ -10,8 +10,7 @@ use crate::resource::packages::leaving_packages::{LeavingPackages, PackageUsers}
 use crate::resource::packages::package_contents::PackageContents;
 use crate::resource::packages::package_graph::PackageGraph;
 use crate::resource::packages::{package::to_package_id, pruned_package::add_companions, restored_file::RestoredFile};
-use crate::resource::services::service::{ServiceStates, build_service};
-use crate::resource::services::service::{find_real_unit, to_service_id};
+use crate::resource::services::service::{ServiceStates, build_service, find_real_unit, to_service_id};
 use crate::resource::{
     AttributeType, Effect, Facts, PackageTool, RemovalTurn, Resource, ResourceId, find_coming_packages, is_mount,
     sort_resources,

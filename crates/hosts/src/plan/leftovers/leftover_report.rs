@@ -1,10 +1,9 @@
 //! The lines at the end of a plan about the things that are not in the data.
 
 use super::{Leftover, Leftovers, exists};
-use crate::resource::TestFact;
 use crate::resource::files::reverted_edit::format_entry;
 use crate::resource::node_memory::ManagedOrigin;
-use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, removal::build_removal};
+use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, TestFact, removal::build_removal};
 use suil_base::core::shell;
 
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]

@@ -2,8 +2,7 @@
 
 use super::{Leftover, Leftovers};
 use crate::resource::node_memory::ManagedList;
-use crate::resource::services::service::{self, BOOT_ENTRY, REVIVAL_ENTRY, UnitState};
-use crate::resource::services::service::{ServiceStates, build_service};
+use crate::resource::services::service::{self, BOOT_ENTRY, REVIVAL_ENTRY, ServiceStates, UnitState, build_service};
 use crate::resource::services::unit;
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, is_access_unit};
 use std::collections::BTreeSet;

@@ -3,8 +3,7 @@
 use super::journal_report::{JournalRecord, JournalStep, SavedThing};
 use super::{UndoPlanner, UndoTurn};
 use crate::resource::node_memory::PendingTrigger;
-use crate::resource::package_transaction;
-use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn, UndoLimit};
+use crate::resource::{OperationAction, OperationVerb, ResourceChange, ScriptTurn, UndoLimit, package_transaction};
 use std::collections::BTreeMap;
 use suil_base::core::CollectMap;
 

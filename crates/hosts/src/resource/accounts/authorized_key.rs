@@ -1,8 +1,7 @@
 //! `authorized_key`: one key with which a user may log in. Other keys in the same file are not changed.
 
-use super::key_removal;
 use super::keys_fact::{KeysFact, UserKeys, read_keys, request_keys};
-use super::user;
+use super::{key_removal, user};
 use crate::impl_declared;
 use crate::resource::shared::changes::revocations;
 use crate::resource::shared::*;

@@ -2,8 +2,7 @@
 
 use super::directory::{DirectoryResource, find_exclusive_folder};
 use super::file_edit::is_edit;
-use crate::resource::shared::path;
-use crate::resource::shared::{PathClaim, Resource};
+use crate::resource::shared::{PathClaim, Resource, path};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;

@@ -1,9 +1,8 @@
 //! The traits that every resource implements.
 
-use super::path;
 use super::{
     AccountRules, CheckoutRules, CommonAttributes, FactRequest, Facts, LastingDifference, PartRules, PlannedEffects,
-    PublicSecret, ResourceChange, ResourceDeclaration, ResourceId, ScopeRules, TriggerRules, find_kind,
+    PublicSecret, ResourceChange, ResourceDeclaration, ResourceId, ScopeRules, TriggerRules, find_kind, path,
 };
 use std::any::Any;
 use std::sync::Arc;

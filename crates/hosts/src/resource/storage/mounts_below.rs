@@ -3,7 +3,7 @@
 use super::mount::find_fstab_entry;
 use super::mount_attributes::MountEnsure;
 use crate::resource::shared::path::is_below;
-use crate::resource::shared::{Declared, FactRequest, Facts, Fields, PlannedEffects, Resource};
+use crate::resource::shared::{FactRequest, Facts, Fields, PlannedEffects, Resource};
 use std::collections::BTreeSet;
 use suil_base::core::Problem;
 

@@ -2,9 +2,9 @@
 
 use crate::catalogue::NodeEntry;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget, ParkedSession};
-use crate::plan::undo::StoppedRun;
 use crate::plan::undo::{
-    JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, TextRequest, UndoPlan,
+    JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, StoppedRun, TextRequest,
+    UndoPlan,
 };
 use crate::plan::{EarlierName, NameChange, NodePlan, Plan};
 use crate::run::command::command_plan::SessionPlan;
@@ -12,8 +12,7 @@ use crate::run::for_each_node::NodeResult;
 use crate::run::history::machine_names::add_earlier_runs;
 use crate::run::node::journal::read_runs::{plan_run, read_journal, read_listing};
 use crate::run::node::lock;
-use crate::run::read::planned_node::PlannedNode;
-use crate::run::read::planned_node::PlannedUndo;
+use crate::run::read::planned_node::{PlannedNode, PlannedUndo};
 use crate::run::{HostRunner, NodeOutcome, PlannedRun};
 use parking_lot::Mutex;
 use std::collections::BTreeMap;

@@ -1,8 +1,7 @@
 //! Decides what a node remembers so that a later run can tell what has left the data: its edits, commands, roles and modules.
 
-use crate::plan::NodePlan;
 use crate::plan::node_memory::{MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit, SetupCommand, name_subject};
-use crate::plan::{DesiredState, Resource, ResourceId, is_edit};
+use crate::plan::{DesiredState, NodePlan, Resource, ResourceId, is_edit};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Mask;
 

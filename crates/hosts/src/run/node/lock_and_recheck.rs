@@ -6,18 +6,16 @@ use super::perform::pending_triggers;
 use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::review::{Decision, evidence::PlanEvidence};
 use crate::plan::undo::JournalRun;
-use crate::plan::{CHANGED_SINCE_PLAN, NodePlan, Operation, crashing_units, node_memory::NodeHold};
-use crate::plan::{saved_plan::changed_inputs, secret_content};
-use crate::run::RunMode;
-use crate::run::layer_runner;
-use crate::run::read::fact_requests;
+use crate::plan::{
+    CHANGED_SINCE_PLAN, NodePlan, Operation, crashing_units, node_memory::NodeHold, saved_plan::changed_inputs,
+    secret_content,
+};
 use crate::run::read::planned_node::{PlannedNode, PlannedUndo};
-use crate::run::read::remote_revisions;
 use crate::run::read::saved_nodes::describe_reading;
-use crate::run::{HostRunEvent, HostRunner};
+use crate::run::read::{fact_requests, remote_revisions};
+use crate::run::{HostRunEvent, HostRunner, RunMode, layer_runner};
 use std::time::Duration;
-use suil_base::core::Advice;
-use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
+use suil_base::core::{Advice, Problem, Problems, clock, problem::ProblemKind};
 
 /// Older facts are always read again, whatever the run waited for: another node, a password, Terraform.
 const FRESH: Duration = Duration::from_secs(10);

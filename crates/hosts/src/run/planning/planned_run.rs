@@ -5,11 +5,10 @@ use super::waiting_node::WaitingNode;
 use crate::catalogue::{BrokenNode, ModuleFacts};
 use crate::plan::saved_plan::SavedNode;
 use crate::plan::{NodePlan, Plan};
-use crate::run::HostRunContext;
 use crate::run::read::prepare::PreparedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::rounds::PlanResults;
-use crate::run::{NodeOutcome, layer_runner};
+use crate::run::{HostRunContext, NodeOutcome, layer_runner};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{CollectMap, Problems};
 

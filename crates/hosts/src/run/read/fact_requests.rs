@@ -2,13 +2,10 @@
 
 use super::planned_node::PlannedNode;
 use crate::node::{CollectorJob, NodeFacts};
-use crate::plan::NodePlan;
 use crate::plan::node_memory::{NodeHold, request_managed_list, request_pending_triggers, request_unproven_runs};
-use crate::plan::secret_content;
 use crate::plan::undo::JournalListing;
-use crate::plan::{CollectorKind, DesiredState, FactRequest, ModuleState};
-use crate::run::HostRunner;
-use crate::run::layer_runner;
+use crate::plan::{CollectorKind, DesiredState, FactRequest, ModuleState, NodePlan, secret_content};
+use crate::run::{HostRunner, layer_runner};
 use suil_base::core::Problems;
 
 /// The modules' own collectors, each with the public config as its input.

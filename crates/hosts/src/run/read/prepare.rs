@@ -6,8 +6,7 @@ use crate::catalogue::{
 use crate::node::transport::host_key::pin_host_key;
 use crate::node::{NodeTarget, OPEN_NODES, Transport};
 use crate::plan::{DesiredState, Vault};
-use crate::run::HostRunner;
-use crate::run::{HostRunContext, HostRunOptions, RunMode, layer_runner};
+use crate::run::{HostRunContext, HostRunOptions, HostRunner, RunMode, layer_runner};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems, Result, parallel_map::parallel_map, problem};
 

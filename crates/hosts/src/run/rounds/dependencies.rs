@@ -2,8 +2,7 @@
 
 use crate::catalogue::FactDependency;
 use crate::run::NodeOutcome;
-use suil_base::core::Advice;
-use suil_base::core::{Place, PlainValue, Problem};
+use suil_base::core::{Advice, Place, PlainValue, Problem};
 
 /// A layer of a node: `<stack>/<layer>`.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]

@@ -4,8 +4,7 @@ use super::{BlockedLayer, DeferredNode, LayerDependency, NodeLayerId};
 use crate::catalogue::FactDependency;
 use crate::run::NodeOutcome;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{Advice, CollectMap, NextCommand};
-use suil_base::core::{Problem, Problems};
+use suil_base::core::{Advice, CollectMap, NextCommand, Problem, Problems};
 
 /// The largest number of further plans for a node whose facts change with each.
 const MOST_REPEATS: usize = 3;

@@ -5,8 +5,7 @@ use crate::stacks::plan_json::{get_list, get_text};
 use crate::store::{ShownAttribute, ShownValues};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::CollectMap;
-use suil_base::core::digest;
+use suil_base::core::{CollectMap, digest};
 
 /// The only attribute of an output.
 const OUTPUT_VALUE: &str = "value";

@@ -2,9 +2,8 @@
 
 use super::PossibleHeirs;
 use crate::graph::{self, FormerState, Graph, ROOT_FILE, Stack, stack_key};
-use crate::stacks::StackEnvironment;
 use crate::stacks::managed_resources::ManagedResources;
-use crate::stacks::{TerraformSession, TerraformStack};
+use crate::stacks::{StackEnvironment, TerraformSession, TerraformStack};
 use crate::store::{StackOutcome, StackPhase, StackRunFilter, StackRunMode, Store};
 use chrono::DateTime;
 use parking_lot::Mutex;

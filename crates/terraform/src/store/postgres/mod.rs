@@ -13,9 +13,8 @@ mod postgres_transaction;
 mod server_certificate;
 mod tls_verification;
 
-use super::StoreServer;
 use super::sql::{SqlDatabase, SqlError, SqlTransaction, TransactionBody, WriteMode};
-use super::store_schema;
+use super::{StoreServer, store_schema};
 use connection::PostgresConnection;
 use parking_lot::Mutex;
 use postgres_address::PostgresAddress;

@@ -1,8 +1,7 @@
 //! The fields of an answer about a path: how they come from the node's raw answer, and how they hold a [`PathState`].
 
 use super::{PathAccess, PathState, PathType, format_mode, parse_mode};
-use crate::resource::shared::{FactAnswer, FactFields, FieldReader, Fields};
-use crate::resource::shared::{FactRequest, Facts};
+use crate::resource::shared::{FactAnswer, FactFields, FactRequest, Facts, FieldReader, Fields};
 
 /// The names of the fields that describe the path itself, and the target of its symlink.
 const OWN_FIELDS: InodeFields = ["type", "mode", "uid", "gid", "owner", "group", "size", "mtime"];

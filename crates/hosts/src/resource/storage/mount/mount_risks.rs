@@ -1,8 +1,7 @@
 //! The harm that a mount can do: take the place of another disk, hide files, cut the login, stop the next boot.
 
 use super::{DeviceFact, MountEnsure, MountResource};
-use crate::resource::shared::access_paths;
-use crate::resource::shared::{Declared, Facts, non_empty};
+use crate::resource::shared::{Declared, Facts, access_paths, non_empty};
 use crate::resource::storage::mount_source::{
     MountFact, MountWords, USE_STABLE_NAME, is_unstable_name, unescape_fstab,
 };

@@ -4,9 +4,8 @@ use crate::node::ScriptAnswer;
 use crate::plan::node_memory::{MemoryUpdate, escape_word};
 use crate::plan::node_tools::{LIST_TOOL, lacks_tool};
 use crate::plan::undo::{JournalListing, explain_full_journal};
-use crate::run::node::NodeRun;
-use crate::run::node::lock;
 use crate::run::node::perform::managed_updates;
+use crate::run::node::{NodeRun, lock};
 use crate::run::read::planned_node::PlannedNode;
 use suil_base::core::{Problem, clock, shell};
 

@@ -5,10 +5,8 @@ use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMem
 use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, ScopeRules, removal, shared_content};
 use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
-use crate::run::node::NodeRun;
 use crate::run::node::journal::journal_records::format_record;
-use crate::run::node::lock;
-use crate::run::node::{ledger::OperationState, verdict::has_failed};
+use crate::run::node::{NodeRun, ledger::OperationState, lock, verdict::has_failed};
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::HashSet;
 use std::sync::Arc;

@@ -5,9 +5,8 @@
 
 use super::node_progress::{NodeProgress, StartedService};
 use super::operation_end::{OperationEnd, join_output};
-use super::service_scripts;
 use super::step_sequence::{PlanStep, runs_alone};
-use super::write_files;
+use super::{service_scripts, write_files};
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
 use crate::plan::Operation;
 use crate::run::node::NodeRun;

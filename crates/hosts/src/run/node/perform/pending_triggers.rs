@@ -6,8 +6,7 @@ use crate::plan::{
     Facts, NodePlan, Operation, ResourceId, TriggerAction, UndoLimit,
     node_memory::{MemoryUpdate, NodeMemory, PendingTrigger, TriggersByModule},
 };
-use crate::run::node::NodeRun;
-use crate::run::node::lock;
+use crate::run::node::{NodeRun, lock};
 use crate::run::observer::HostRunEvent;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::unselected_listener::{self, ListenerTrigger};

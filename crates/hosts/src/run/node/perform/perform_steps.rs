@@ -18,8 +18,7 @@ use crate::run::node::scope::service_rollback;
 use crate::run::observer::HostRunEvent;
 use std::collections::BTreeSet;
 use std::time::Duration;
-use suil_base::core::OrderBy;
-use suil_base::core::clock;
+use suil_base::core::{OrderBy, clock};
 
 /// The time in which a node must answer after a short pause.
 const PAUSE_LIMIT: Duration = Duration::from_secs(30);

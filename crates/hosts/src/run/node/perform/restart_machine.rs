@@ -3,8 +3,7 @@
 use super::managed_updates;
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, ScriptAnswer, ScriptOutput};
 use crate::plan::{MachineRestart, Operation, node_memory::MemoryUpdate};
-use crate::run::node::NodeRun;
-use crate::run::node::lock;
+use crate::run::node::{NodeRun, lock};
 use std::time::{Duration, Instant};
 use suil_base::core::duration::format_duration;
 use suil_base::core::{Problem, clock, shell};

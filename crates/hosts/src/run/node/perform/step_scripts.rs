@@ -1,8 +1,7 @@
 //! The scripts around an operation: what the node saves, records and watches.
 
-use super::managed_updates;
 use super::pending_triggers::PendingTriggers;
-use super::service_scripts;
+use super::{managed_updates, service_scripts};
 use crate::node::SessionStep;
 use crate::plan::{ActionCode, Operation, OperationAction, Reach, ReplacedFile, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
