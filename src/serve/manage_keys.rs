@@ -51,9 +51,7 @@ pub fn list(config: Option<&Path>, context: &CliContext) -> CliResult {
         true => "no keys\n".to_owned(),
         false => keys.iter().map(line).collect(),
     };
-    ui::print_result(context.output, text, || {
-        PlainValue::from_iter([("keys", keys.iter().map(PlainValue::from_serialize).collect::<PlainValue>())])
-    })?;
+    ui::print_result(context.output, text, || PlainValue::from_iter([("keys", PlainValue::from_serialize(&keys))]))?;
     Ok(ExitKind::Done)
 }
 

@@ -53,7 +53,7 @@ pub async fn list_modules(
             let indexed_graph = server.tree.graph(&visible, None)?;
             let (uses, versions) = (count_uses(&indexed_graph), server.module_versions(&indexed_graph));
             let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
-            let kind = asked.get("kind").filter(|text| !text.is_empty());
+            let kind = asked.get_non_empty("kind");
             let fits = |module: &&TerraformModule| {
                 let text = format!("{}\n{}", module.key, module.source).to_lowercase();
                 words.split_whitespace().all(|word| text.contains(word))
@@ -96,8 +96,8 @@ pub async fn get_module(
                 count_uses(&indexed_graph).get(id.as_str()).copied().unwrap_or_default(),
                 &versions,
             );
-            out.set("uses", needs.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
-            out.set("used_by", users.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
+            out.set("uses", PlainValue::from_serialize(&needs));
+            out.set("used_by", PlainValue::from_serialize(&users));
             Ok(ApiResponse(out))
         })
         .await

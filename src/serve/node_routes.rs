@@ -100,8 +100,8 @@ pub async fn get_node(State(server): State<Arc<ServerState>>, PathParams(name): 
             let indexed_graph = server.current_graph().ok();
             let (needs, users) =
                 indexed_graph.as_ref().map(|known| known.edges(VertexKind::Node, &name)).unwrap_or_default();
-            node.set("depends_on", needs.into_iter().map(PlainValue::from_serialize).collect::<PlainValue>());
-            node.set("depended_on_by", users.into_iter().map(PlainValue::from_serialize).collect::<PlainValue>());
+            node.set("depends_on", PlainValue::from_serialize(&needs));
+            node.set("depended_on_by", PlainValue::from_serialize(&users));
             Ok(ApiResponse(node))
         })
         .await

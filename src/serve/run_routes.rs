@@ -5,6 +5,7 @@ use super::stack_routes;
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
+use std::fmt::Display;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -20,18 +21,13 @@ use suil_terraform::store::{
 const DEEPEST: usize = 100_000;
 
 /// A value of an enumeration, if the parameter is given.
-fn parse_enum_field<T>(
-    asked: &QueryParams,
-    field: &str,
-    of: impl Fn(&str) -> Option<T>,
-    all: &str,
-) -> Result<Option<T>, ApiError> {
-    let Some(text) = asked.get(field).filter(|text| !text.is_empty()) else { return Ok(None) };
-    of(text).map(Some).ok_or_else(|| ApiError::invalid(format!("`{field}` is not one of {all}")))
-}
-
-fn join_words(words: impl Iterator<Item = &'static str>) -> String {
-    words.collect::<Vec<_>>().join(", ")
+fn parse_enum_field<T: Copy + Display>(asked: &QueryParams, field: &str, all: &[T]) -> Result<Option<T>, ApiError> {
+    let Some(text) = asked.get_non_empty(field) else { return Ok(None) };
+    let words: Vec<String> = all.iter().map(T::to_string).collect();
+    match all.iter().zip(&words).find(|(_, word)| *word == text) {
+        Some((value, _)) => Ok(Some(*value)),
+        None => Err(ApiError::invalid(format!("`{field}` is not one of {}", words.join(", ")))),
+    }
 }
 
 fn read_run_page(
@@ -43,25 +39,15 @@ fn read_run_page(
     let page = PageRequest::from_query(asked, &["mode", "state", "stack"])?;
     let filter = StackRunFilter {
         repos,
-        mode: parse_enum_field(
-            asked,
-            "mode",
-            StackRunMode::of,
-            &join_words(StackRunMode::ALL.iter().map(|one| one.word())),
-        )?,
-        state: parse_enum_field(
-            asked,
-            "state",
-            StackRunState::of,
-            &join_words(StackRunState::ALL.iter().map(|one| one.word())),
-        )?,
-        stack: stack.or_else(|| asked.get("stack").filter(|stack| !stack.is_empty()).cloned()),
+        mode: parse_enum_field(asked, "mode", StackRunMode::ALL)?,
+        state: parse_enum_field(asked, "state", StackRunState::ALL)?,
+        stack: stack.or_else(|| asked.get_non_empty("stack").map(str::to_owned)),
         before: page.after.clone(),
         limit: u32::try_from(page.limit + 1).ok(),
         ..StackRunFilter::default()
     };
     let Some(store) = server.store()? else {
-        return ResultPage { items: Vec::new(), next: None, total: None }.into_api_result("runs");
+        return ResultPage::default().into_api_result("runs");
     };
     let mut runs = store.runs(&filter)?;
     let more = runs.len() > page.limit;
@@ -157,17 +143,8 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
         if let Some(log) = jobs.as_ref().and_then(|jobs| jobs.find_log(&stack.stack)) {
             row.set("log", PlainValue::from(log));
         }
-        let of = phases.remove(&stack.stack).unwrap_or_default();
-        row.set("phases", of.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
-        row.set(
-            "checks",
-            checks
-                .remove(&stack.stack)
-                .unwrap_or_default()
-                .iter()
-                .map(PlainValue::from_serialize)
-                .collect::<PlainValue>(),
-        );
+        row.set("phases", PlainValue::from_serialize(&phases.remove(&stack.stack).unwrap_or_default()));
+        row.set("checks", PlainValue::from_serialize(&checks.remove(&stack.stack).unwrap_or_default()));
         row
     });
     let stacks: PlainValue = stacks.collect();
@@ -188,12 +165,7 @@ pub async fn get_plan_text(
     server
         .run_blocking(move |server| {
             check_fields(&asked, &["phase"])?;
-            let phase = parse_enum_field(
-                &asked,
-                "phase",
-                StackPhase::of,
-                &join_words(StackPhase::ALL.iter().map(|one| one.word())),
-            )?;
+            let phase = parse_enum_field(&asked, "phase", StackPhase::ALL)?;
             let (store, _) = find_run_in_store(server, &visible, &id)?;
             if !store.stacks(&id)?.iter().any(|stack| stack.stack == key) {
                 return Err(ApiError::not_found(format!("run `{id}` has no stack `{key}`")));
@@ -224,16 +196,15 @@ pub async fn list_audit(
     server
         .run_blocking(move |server| {
             let page = PageRequest::from_query(&asked, &["stack", "run"])?;
-            let field = |name| asked.get(name).map(String::as_str).filter(|text: &&str| !text.is_empty());
+            let (stack, run) = (asked.get_non_empty("stack"), asked.get_non_empty("run"));
             let Some(store) = server.store()? else {
-                return ResultPage { items: Vec::new(), next: None, total: None }.into_api_result("audit");
+                return ResultPage::default().into_api_result("audit");
             };
             let own = server.repo_names(&visible)?;
             // New entries are inserted at the front, so a cursor is the id of an entry, not its index.
             let mut limit = page.limit + 1;
             loop {
-                let mut entries =
-                    store.audit(field("stack"), field("run"), u32::try_from(limit).unwrap_or(u32::MAX))?;
+                let mut entries = store.audit(stack, run, u32::try_from(limit).unwrap_or(u32::MAX))?;
                 let whole = entries.len() < limit;
                 entries.retain(|entry| own.as_ref().is_none_or(|own| own.contains(&entry.repo.to_lowercase())));
                 let start = match &page.after {

@@ -13,7 +13,7 @@ use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult, Serializ
 use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, check_fields};
 use suil_github::server::authentication::VisibleRepos;
 use suil_github::server::served_graphs;
-use suil_terraform::graph::{Edge, Graph, Stack, VertexKind};
+use suil_terraform::graph::{Graph, Stack, VertexKind};
 use suil_terraform::store::{DriftRow, KnownStack, StackOutcome, StackPhase, StackRunFilter, StoreLock};
 
 /// Used in place of the name of the served repository, and of the owner of one without an owner.
@@ -124,13 +124,12 @@ pub async fn get_graph(
             check_fields(&asked, &["ref", "run"])?;
             let current = find_served_graph(server, &visible, &owner, &name)?;
             let repo = current.graph.repo.clone();
-            let field = |name| asked.get(name).filter(|text: &&String| !text.is_empty());
-            let indexed_graph = match field("ref") {
+            let indexed_graph = match asked.get_non_empty("ref") {
                 None => current,
                 Some(name) => server.tree.graph_of_revision(name, &repo)?,
             };
             let store = server.store()?;
-            let run = match (field("run"), &store) {
+            let run = match (asked.get_non_empty("run"), &store) {
                 (None, _) => PlainValue::Null,
                 (Some(id), None) => return Err(ApiError::not_found(format!("run `{id}` does not exist"))),
                 (Some(id), Some(store)) => {
@@ -138,10 +137,7 @@ pub async fn get_graph(
                     let run = store.run(id)?.filter(|run| own.is_none_or(|own| own.eq_ignore_ascii_case(&run.repo)));
                     let run = run.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
                     let mut told = runs_to_plain_value(&**store, std::slice::from_ref(&run))?.pop().unwrap_or_default();
-                    told.set(
-                        "stacks",
-                        store.stacks(id)?.iter().map(PlainValue::from_serialize).collect::<PlainValue>(),
-                    );
+                    told.set("stacks", PlainValue::from_serialize(&store.stacks(id)?));
                     told
                 }
             };
@@ -153,8 +149,8 @@ pub async fn get_graph(
                 graph: &indexed_graph.graph,
                 waves: &indexed_graph.waves,
                 cycles: &indexed_graph.cycles,
-                locks: locks.iter().map(PlainValue::from_serialize).collect(),
-                drift: drift.iter().map(PlainValue::from_serialize).collect(),
+                locks: PlainValue::from_serialize(&locks),
+                drift: PlainValue::from_serialize(&drift),
                 run,
             };
             Ok(SerializedResponse(&drawn).into_response())
@@ -205,7 +201,7 @@ pub async fn list_stacks(
             let indexed_graph = find_served_graph(server, &visible, &owner, &name)?;
             let beside = StackStoreRows::read(server, &indexed_graph.graph.repo)?;
             let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
-            let environment = asked.get("environment").filter(|text| !text.is_empty());
+            let environment = asked.get_non_empty("environment");
             let fits = |key: &str, own: &str| {
                 words.split_whitespace().all(|word| key.to_lowercase().contains(word))
                     && environment.is_none_or(|wanted| wanted == own)
@@ -282,9 +278,8 @@ fn read_stack(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<
     let beside = StackStoreRows::read(server, &repo)?;
     let mut out = beside.row(&key, indexed_graph.stack(&key), indexed_graph.waves.get(&key).copied());
     let (needs, users) = indexed_graph.edges(VertexKind::Stack, &key);
-    let edges = |list: &[&Edge]| list.iter().map(PlainValue::from_serialize).collect::<PlainValue>();
-    out.set("depends_on", edges(&needs));
-    out.set("depended_on_by", edges(&users));
+    out.set("depends_on", PlainValue::from_serialize(&needs));
+    out.set("depended_on_by", PlainValue::from_serialize(&users));
     let about = indexed_graph.graph.warnings.iter().filter(|one| {
         one.subject == key
             || indexed_graph.stack(&key).is_some_and(|stack| stack.path == one.subject)
@@ -358,7 +353,7 @@ pub async fn list_drift(
     server
         .run_blocking(move |server| {
             let page = PageRequest::from_query(&asked, &["state"])?;
-            let state = asked.get("state").filter(|text| !text.is_empty());
+            let state = asked.get_non_empty("state");
             let drift = server.store()?.map(|store| server.drift(&*store, &visible)).transpose()?.unwrap_or_default();
             let mut found: Vec<DriftRow> =
                 drift.into_iter().filter(|one| state.is_none_or(|state| one.state.word() == state)).collect();

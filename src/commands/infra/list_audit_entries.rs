@@ -22,7 +22,7 @@ pub fn list_audit_entries(
         let stack = stack.map(to_store_key);
         entries = view.store.audit(stack.as_deref(), run.as_deref(), limit)?;
     }
-    let value = || PlainValue::from_iter([("audit", entries.iter().map(PlainValue::from_serialize).collect())]);
+    let value = || PlainValue::from_iter([("audit", PlainValue::from_serialize(&entries))]);
     ui::print_result(context.output, || ui::stack_runs::render_audit(&entries, Paint::ON), value)?;
     Ok(ExitKind::Done)
 }

@@ -14,7 +14,7 @@ pub fn list_stack_locks(tree: &StackTreeArgs, context: &CliContext) -> CliResult
         locks = view.store.locks()?;
         locks.retain(|lock| view.has_repo(&lock.repo));
     }
-    let value = || PlainValue::from_iter([("locks", locks.iter().map(PlainValue::from_serialize).collect())]);
+    let value = || PlainValue::from_iter([("locks", PlainValue::from_serialize(&locks))]);
     ui::print_result(context.output, || ui::stack_runs::render_locks(&locks, clock::now(), Paint::ON), value)?;
     Ok(ExitKind::Done)
 }

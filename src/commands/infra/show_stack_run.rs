@@ -52,8 +52,8 @@ pub fn show_stack_run(name: &str, only: Option<&str>, tree: &StackTreeArgs, cont
     let value = || {
         let row = |row: &ui::stack_runs::StackWithOutcomes| {
             let mut plain = PlainValue::from_serialize(&row.stack);
-            plain.set("outcomes", row.outcomes.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
-            plain.set("checks", row.checks.iter().map(PlainValue::from_serialize).collect::<PlainValue>());
+            plain.set("outcomes", PlainValue::from_serialize(&row.outcomes));
+            plain.set("checks", PlainValue::from_serialize(&row.checks));
             plain
         };
         let mut plain =

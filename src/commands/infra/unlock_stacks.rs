@@ -2,10 +2,9 @@
 
 use super::stack_run_lookup::to_store_key;
 use crate::commands::CliResult;
-use crate::project::CliContext;
-use crate::project::invocation;
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::stacks::tree_root;
+use crate::project::{CliContext, invocation};
 use crate::ui::{self, ExitKind};
 use std::collections::BTreeSet;
 use suil_base::core::{PlainValue, Problem, Problems, nearest::find_nearest, problem::ProblemKind};
@@ -57,7 +56,7 @@ pub fn unlock_stacks(options: &UnlockStacksOptions, context: &CliContext) -> Cli
     let gone = view.store.unlock(&wanted, &invocation::format_user_at_host(), &reason)?;
     let value = || {
         PlainValue::from_iter([
-            ("released", gone.iter().map(PlainValue::from_serialize).collect()),
+            ("released", PlainValue::from_serialize(&gone)),
             (
                 "commands",
                 if options.force_state {

@@ -100,8 +100,7 @@ pub fn sync_nodes(options: &SyncOptions, context: &CliContext) -> CliResult {
 /// A new role is empty, and cannot replace the roles that a node has lost.
 fn loses_roles_or_address(old: &PlainValue, new: &PlainValue, target: &SyncTarget) -> bool {
     let has_role = |entry: &PlainValue| {
-        let roles = entry.get("roles").and_then(PlainValue::as_list).unwrap_or_default();
-        roles.iter().filter_map(PlainValue::as_str).any(|role| target.roles.contains(role))
+        entry.get_list("roles").iter().filter_map(PlainValue::as_str).any(|role| target.roles.contains(role))
     };
     let has_address = |entry: &PlainValue| entry.get_path(&["deployment", "ssh_host"]).is_some();
 

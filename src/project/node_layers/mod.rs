@@ -24,8 +24,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
-use suil_base::core::{Advice, NextCommand};
-use suil_base::core::{Cancellation, Mask, Place, PlainValue, Problem, Problems, Result, problem::ProblemKind};
+use suil_base::core::{
+    Advice, Cancellation, Mask, NextCommand, Place, PlainValue, Problem, Problems, Result, problem::ProblemKind,
+};
 use suil_base::data::LookupQuery;
 use suil_hosts::catalogue::output_nodes::OutputNodes;
 use suil_hosts::catalogue::{FactDependency, FactSource, FactStore};
@@ -332,7 +333,7 @@ impl NodeLayers {
             }
         }
 
-        let outputs = config.get("nodes").and_then(PlainValue::as_list).unwrap_or_default();
+        let outputs = config.get_list("nodes");
         for (at, output) in outputs.iter().filter_map(PlainValue::as_str).enumerate() {
             if !all.iter().any(|named| output.starts_with(&format!("{}.", named.layer))) {
                 problems.push(locate(listed_nodes::unknown_output_problem(output), "nodes", at));

@@ -155,7 +155,7 @@ fn format_verb_sign(verb: &str, paint: Paint) -> String {
 fn format_changes(diff: &PlainValue) -> Vec<String> {
     let mut rows: Vec<(String, String)> = Vec::new();
     let word = |value: Option<&PlainValue>| value.and_then(PlainValue::as_str).map(str::to_owned);
-    for attribute in diff.get("attributes").and_then(PlainValue::as_list).unwrap_or_default() {
+    for attribute in diff.get_list("attributes") {
         let change = match (word(attribute.get("before")), word(attribute.get("after"))) {
             (None, None) => continue,
             (None, Some(after)) => after,

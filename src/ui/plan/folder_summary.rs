@@ -37,7 +37,7 @@ fn build_summary(first: &Operation, series: &[Operation]) -> Operation {
         let files = operations.iter().filter(|one| one.resources.iter().any(|id| id.kind() == "file")).count();
         let counts = [(files, "file"), (operations.len() - files, "folder")].into_iter().filter(|(n, _)| *n > 0);
         let counts: Vec<String> = counts.map(|(n, noun)| format_count(n, noun)).collect();
-        diff = diff.attribute(name, None, Some(counts.join(", ")));
+        diff.add(name, None, Some(&counts.join(", ")));
     }
     let mut remarks: Vec<_> = changed.iter().take(NAMED).map(|one| ("changes", one.change.title.clone())).collect();
     remarks.extend((changed.len() > NAMED).then(|| ("changes", format!("and {} more", changed.len() - NAMED))));

@@ -35,14 +35,16 @@ fn plain(nodes: Vec<NodePlan>) -> String {
 #[test]
 fn a_plan_reads_from_top_to_bottom() {
     let some = |s: &str| Some(s.to_owned());
-    let created = content("", "a\nb\n").attribute("mode", None, some("0644")).attribute("owner", None, some("root"));
+    let mut created = content("", "a\nb\n");
+    created.add("mode", None, Some("0644"));
+    created.add("owner", None, Some("root"));
     let mut changed = operation(
         OperationVerb::Change,
         "write /etc/nginx.conf",
         "file /etc/nginx.conf",
         content("a\nb\nc\n", "a\nB\nc"),
     );
-    changed.change.diff = changed.change.diff.attribute("mode", some("0600"), some("0644"));
+    changed.change.diff.add("mode", Some("0600"), Some("0644"));
     changed.change.judged_then = some("nginx -t -c /etc/nginx.conf").map(ChangeNote::Validation);
     let mut reload = operation(OperationVerb::Run, "reload nginx", "service nginx", ResourceDiff::default());
     reload.triggered_by = vec!["file /etc/nginx.conf".into()];
@@ -51,7 +53,7 @@ fn a_plan_reads_from_top_to_bottom() {
         OperationVerb::Remove,
         "uninstall 2 packages",
         "package telnet",
-        ResourceDiff::default().attribute("version", some("1.0"), None),
+        ResourceDiff::of("version", Some("1.0"), None),
     );
     let both = || {
         vec![
@@ -140,7 +142,8 @@ plan: 9 operations on 4 nodes (9 change)
 #[test]
 fn a_real_difference_is_never_hidden() {
     let of = |name: &str, after: &str, mode: &str| {
-        let diff = content("a\n", after).attribute("mode", None, Some(mode.to_owned()));
+        let mut diff = content("a\n", after);
+        diff.add("mode", None, Some(mode));
         node(name, vec![operation(OperationVerb::Create, "write /x", "file /x", diff)])
     };
     let shown = |nodes| plain(nodes).matches("write /x").count();
@@ -184,7 +187,7 @@ fn a_secret_shows_as_its_digest_and_a_changed_one_as_two() {
     mask.add("new-secret");
     let mut op =
         operation(OperationVerb::Change, "write new-secret", "file /x", content("k=old-secret\n", "k=new-secret\n"));
-    op.change.diff = op.change.diff.attribute("comment", Some("old-secret".to_owned()), None);
+    op.change.diff.add("comment", Some("old-secret"), None);
     op.change.judged_then = Some(ChangeNote::Advice("check new-secret".to_owned()));
     let shown = {
         let plan = Plan { nodes: vec![node("a", vec![op])], ..Plan::default() };

@@ -48,6 +48,11 @@ impl PlainValue {
         }
     }
 
+    /// The items of the list at `key`; none if there is no such list.
+    pub fn get_list(&self, key: &str) -> &[PlainValue] {
+        self.get(key).and_then(PlainValue::as_list).unwrap_or_default()
+    }
+
     /// Walks a path of keys (and of list indexes written as numbers).
     pub fn get_path(&self, path: &[&str]) -> Option<&PlainValue> {
         path.iter().try_fold(self, |value, key| match value {

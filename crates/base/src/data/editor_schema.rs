@@ -173,7 +173,7 @@ pub fn open_mapping(value: PlainValue) -> PlainValue {
 
 /// Adds a type to a schema that has a list of types.
 pub fn allow_type(mut schema: PlainValue, name: &str) -> PlainValue {
-    let mut types = schema.get("type").and_then(PlainValue::as_list).unwrap_or_default().to_vec();
+    let mut types = schema.get_list("type").to_vec();
     if !types.contains(&name.into()) {
         types.push(name.into());
     }

@@ -94,11 +94,6 @@ impl GitRepository {
         Ok(Some(GitRefs { head, main: main.map(short) }))
     }
 
-    /// True if `newer` contains all commits of `older`, and more.
-    pub fn is_ancestor(&self, older: &str, newer: &str) -> Result<bool, Problem> {
-        Ok(older != newer && self.run_git(&["merge-base", "--is-ancestor", older, newer])?.is_ok())
-    }
-
     /// The tracked files that differ from the merge base of `base` and `HEAD`. A rename gives two paths.
     ///
     /// # Errors

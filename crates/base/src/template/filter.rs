@@ -155,16 +155,22 @@ fn join(value: Value, separator: Option<String>, attribute: Option<String>, name
     Ok(out)
 }
 
-/// `wordwrap(width = 79, break_long_words = True, wrapstring = "\n", break_on_hyphens = True)`
-fn wordwrap(value: Value, args: Rest<Value>, named: Kwargs) -> Result<Value, Error> {
-    let names = ["width", "break_long_words", "wrapstring", "break_on_hyphens"];
-    let mut pairs: Vec<(&str, Value)> = names.into_iter().zip(args.0).collect();
-    for name in names {
+/// Pairs the arguments of a filter with the `names` of its parameters, whether they are given by position or by name.
+fn name_arguments<'a>(names: &[&'a str], args: Rest<Value>, named: &Kwargs) -> Result<Vec<(&'a str, Value)>, Error> {
+    let mut pairs: Vec<_> = names.iter().copied().zip(args.0).collect();
+    for &name in names {
         if let Some(value) = named.get::<Option<Value>>(name)? {
             pairs.push((name, value));
         }
     }
     named.assert_all_used()?;
+    Ok(pairs)
+}
+
+/// `wordwrap(width = 79, break_long_words = True, wrapstring = "\n", break_on_hyphens = True)`
+fn wordwrap(value: Value, args: Rest<Value>, named: Kwargs) -> Result<Value, Error> {
+    let names = ["width", "break_long_words", "wrapstring", "break_on_hyphens"];
+    let pairs = name_arguments(&names, args, &named)?;
     minijinja_contrib::filters::wordwrap(&value, pairs.into_iter().collect())
 }
 
@@ -189,13 +195,7 @@ fn dictsort(value: Value, args: Rest<Value>, named: Kwargs) -> Result<Value, Err
         return Err(Error::from(ErrorKind::TooManyArguments));
     }
     check_defined(&value)?;
-    let mut pairs: Vec<(&str, Value)> = names.into_iter().zip(args.0).collect();
-    for name in names {
-        if let Some(value) = named.get::<Option<Value>>(name)? {
-            pairs.push((name, value));
-        }
-    }
-    named.assert_all_used()?;
+    let pairs = name_arguments(&names, args, &named)?;
     minijinja::filters::dictsort(&value, pairs.into_iter().collect())
 }
 
@@ -292,13 +292,7 @@ fn sort(state: &mut State, value: Value, args: Rest<Value>, named: Kwargs) -> Re
     if args.len() > names.len() {
         return Err(Error::from(ErrorKind::TooManyArguments));
     }
-    let mut pairs: Vec<(&str, Value)> = names.into_iter().zip(args.0).collect();
-    for name in names {
-        if let Some(value) = named.get::<Option<Value>>(name)? {
-            pairs.push((name, value));
-        }
-    }
-    named.assert_all_used()?;
+    let mut pairs = name_arguments(&names, args, &named)?;
     for (_, value) in pairs.iter_mut().filter(|(name, value)| *name == "attribute" && value.is_integer()) {
         *value = Value::from(value.to_string());
     }

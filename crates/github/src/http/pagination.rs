@@ -16,6 +16,13 @@ const MOST: usize = 500;
 /// The query parameters of a request.
 pub struct QueryParams(HashMap<String, String>);
 
+impl QueryParams {
+    /// The value of a parameter. An empty one is treated as not given.
+    pub fn get_non_empty(&self, name: &str) -> Option<&str> {
+        self.get(name).map(String::as_str).filter(|text| !text.is_empty())
+    }
+}
+
 impl Deref for QueryParams {
     type Target = HashMap<String, String>;
 
@@ -71,7 +78,7 @@ impl PageRequest {
                 .filter(|limit| (1..=MOST).contains(limit))
                 .ok_or_else(|| ApiError::invalid(format!("`limit` is not a whole number from 1 to {MOST}")))?,
         };
-        Ok(PageRequest { limit, after: asked.get("cursor").filter(|cursor| !cursor.is_empty()).cloned() })
+        Ok(PageRequest { limit, after: asked.get_non_empty("cursor").map(str::to_owned) })
     }
 
     /// A page of a list that is sorted by name: the items after the cursor.
@@ -107,6 +114,7 @@ pub fn check_fields(asked: &QueryParams, fields: &[&str]) -> Result<(), ApiError
 }
 
 /// The items of a page.
+#[derive(Default)]
 pub struct ResultPage {
     pub items: Vec<PlainValue>,
     pub next: Option<String>,

@@ -214,11 +214,6 @@ impl Plan {
         self.operations() == 0
             && self.rollout.batches.iter().all(|batch| batch.groups(|node| working.contains(node)).is_empty())
     }
-
-    /// The nodes that have operations.
-    pub fn nodes_with_operations(&self) -> impl Iterator<Item = &str> {
-        self.nodes.iter().filter(|plan| !plan.operations.is_empty()).map(|plan| plan.node.as_str())
-    }
 }
 
 impl Operation {

@@ -292,7 +292,7 @@ fn compare_resource(
         let (before, after) = (old.get(&name), new.get(&name));
         let told = !changed.is_empty() && is_digest(&name, after);
         if before != after && !told {
-            attributes = attributes.attribute(&name, before.cloned(), after.cloned());
+            attributes.add(&name, before.map(String::as_str), after.map(String::as_str));
         }
     }
     let (verb, resource) = match (before, after) {

@@ -41,9 +41,8 @@ impl SensitiveAttributes {
         let mut paths = HashMap::new();
         let mut modules: Vec<&PlainValue> = shown.get_path(&["values", "root_module"]).into_iter().collect();
         while let Some(module) = modules.pop() {
-            let list = |key: &str| module.get(key).and_then(PlainValue::as_list).unwrap_or_default();
-            modules.extend(list("child_modules"));
-            for resource in list("resources") {
+            modules.extend(module.get_list("child_modules"));
+            for resource in module.get_list("resources") {
                 let Some(address) = resource.get("address").and_then(PlainValue::as_str) else { continue };
                 let mut found = Vec::new();
                 if let Some(tree) = resource.get("sensitive_values") {

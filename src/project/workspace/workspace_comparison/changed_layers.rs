@@ -48,7 +48,7 @@ impl NodeLayer {
         let root = workspace.join(config.get("root").and_then(PlainValue::as_str).unwrap_or("infra"));
         let mut layers = Vec::new();
         for (field, is_key) in [("layers", false), ("stacks", true)] {
-            let names = config.get(field).and_then(PlainValue::as_list).unwrap_or_default();
+            let names = config.get_list(field);
             for name in names.iter().filter_map(PlainValue::as_str) {
                 layers.push(NodeLayer {
                     root: root.clone(),

@@ -69,7 +69,7 @@ impl TreeBounds {
         let path = workspace.join(COMMON).canonicalize().ok().filter(|path| path.starts_with(&self.top));
         let text = path.and_then(|path| file::read_text(&path).ok()).unwrap_or_default();
         let settings = PlainValue::from_yaml(&text).unwrap_or_default();
-        let listed = settings.get(LINKED_FOLDERS).and_then(PlainValue::as_list).unwrap_or_default();
+        let listed = settings.get_list(LINKED_FOLDERS);
         let folders = listed.iter().filter_map(|folder| workspace.join(folder.as_str()?).canonicalize().ok());
         folders.filter(|folder| !is_system_folder(folder)).collect()
     }

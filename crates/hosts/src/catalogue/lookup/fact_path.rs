@@ -42,7 +42,7 @@ fn walk_path<'a>(value: &'a PlainValue, words: &[&str], way: &mut Vec<String>) -
 pub fn is_sensitive(facts: &PlainValue, path: &str) -> bool {
     let layers = facts.get("layers").and_then(PlainValue::as_map).into_iter().flatten();
     let mut outputs = layers.flat_map(|(layer, state)| {
-        let names = state.get("sensitive").and_then(PlainValue::as_list).unwrap_or_default();
+        let names = state.get_list("sensitive");
         names.iter().filter_map(PlainValue::as_str).map(move |name| format!("{layer}.{name}"))
     });
     outputs.any(|output| path.strip_prefix(&output).is_some_and(|rest| rest.is_empty() || rest.starts_with('.')))

@@ -4,8 +4,9 @@ use super::arguments::StarlarkArguments;
 use super::builtin::{StarlarkBuiltin, StarlarkCallContext};
 use super::config_reads::HEADER_KEY;
 use super::namespace::StarlarkNamespace;
+use super::pure_functions::read_plain;
 use super::starlark_mapping::{StarlarkMapping, as_dict, is_in_own_config};
-use super::value_conversion::{to_plain_value, to_starlark};
+use super::value_conversion::to_starlark;
 use indexmap::IndexMap;
 use starlark::environment::GlobalsBuilder;
 use starlark::values::{Value, dict::AllocDict};
@@ -38,10 +39,6 @@ members! {
 pub fn add_ansible_functions(builder: &mut GlobalsBuilder) {
     builder.set("ansible", StarlarkNamespace { name: "ansible", members: MEMBERS });
     builder.set("mapping", StarlarkBuiltin { name: "mapping", body: build_mapping });
-}
-
-fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {
-    to_plain_value(value).map_err(|found| args.problem(format_args!("cannot use {found}")))
 }
 
 fn read_named(args: &StarlarkArguments) -> Result<Vec<(String, PlainValue)>, Problem> {

@@ -132,7 +132,7 @@ fn print_values<'v>(mut args: StarlarkArguments<'v>, call: StarlarkCallContext<'
     Ok(Value::new_none())
 }
 
-fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {
+pub(super) fn read_plain(value: Value, args: &StarlarkArguments) -> Result<PlainValue, Problem> {
     to_plain_value(value).map_err(|found| args.problem(format_args!("cannot use {found}")))
 }
 

@@ -2,14 +2,13 @@
 //! they stay together with what they may need. Half of a job would only fail at the service's next start.
 
 use super::{Leftover, Leftovers, exists};
-use crate::resource::TestFact;
 use crate::resource::node_memory::{ManagedOrigin, NodeMemory, RememberedTrigger};
 use crate::resource::originals::list_replaced_files;
 use crate::resource::path::parent_folder;
 use crate::resource::services::service::{REVIVAL_ENTRY, UnitState, add_suffix, find_template};
 use crate::resource::services::service_files::{ChangedPath, ServiceFiles};
 use crate::resource::services::unit::find_unit_of_path;
-use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, TriggerAction, is_access_unit};
+use crate::resource::{FactRequest, Facts, RemovalTurn, ResourceId, TestFact, TriggerAction, is_access_unit};
 use std::collections::BTreeSet;
 use suil_base::core::shell;
 
@@ -30,7 +29,7 @@ pub struct ServiceJobs {
 impl ServiceJobs {
     /// The triggers of this resource, and of the other resources of its path.
     pub fn list_triggers_of(&self, cause: &ResourceId) -> impl Iterator<Item = &RememberedTrigger> {
-        let (cause, path) = (cause.clone(), find_only_path(cause));
+        let (cause, path) = (cause.clone(), cause.only_path());
         let is_tied = move |(own_path, trigger): &&(Option<String>, RememberedTrigger)| {
             trigger.cause == cause || trigger.action != TriggerAction::Run && path.is_some() && *own_path == path
         };
@@ -48,10 +47,6 @@ impl ServiceJobs {
     pub(super) fn holds_setting(&self, cause: &ResourceId) -> bool {
         self.list_triggers_of(cause).any(|trigger| self.holds(&trigger.target))
     }
-}
-
-fn find_only_path(id: &ResourceId) -> Option<String> {
-    <[String; 1]>::try_from(id.footprint().paths).ok().map(|[path]| path)
 }
 
 impl Leftover {
@@ -107,7 +102,7 @@ impl Leftovers {
             .found
             .iter()
             .filter(|one| matches!(one.rank.0, RemovalTurn::Units | RemovalTurn::Files | RemovalTurn::Links));
-        let with_path = |id: &ResourceId| Some((id.clone(), ChangedPath::new(find_only_path(id)?)));
+        let with_path = |id: &ResourceId| Some((id.clone(), ChangedPath::new(id.only_path()?)));
         files.map(|leftover| &leftover.id).chain(edits).filter_map(with_path).collect()
     }
 
@@ -159,7 +154,7 @@ impl Leftovers {
                 }
             }
         }
-        self.jobs.triggers = triggers.into_iter().map(|trigger| (find_only_path(&trigger.cause), trigger)).collect();
+        self.jobs.triggers = triggers.into_iter().map(|trigger| (trigger.cause.only_path(), trigger)).collect();
     }
 
     /// After a first attempt, which is `self`: returns the `undecided` leftovers for a second one, if some job cannot go as a whole.

@@ -8,8 +8,7 @@ use crate::resource::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::shell;
-use suil_base::core::{CollectMap, OrderBy};
+use suil_base::core::{CollectMap, OrderBy, shell};
 
 /// A pending trigger: the index of the module, the action and the reason; `None` if the operation has no trigger.
 type PendingReaction = Option<(usize, TriggerAction, String)>;
@@ -43,7 +42,7 @@ impl ResourceReaction<'_> {
             let writers = match on.name().strip_suffix("/*") {
                 Some(folder) => changed.by_folder.get(folder),
                 None if action == TriggerAction::Run && on.find_edited_file().is_some() => None,
-                None => find_only_path(&on).and_then(|path| changed.by_file.get(&path)),
+                None => on.only_path().and_then(|path| changed.by_file.get(&path)),
             };
             let others = writers.into_iter().flatten().filter(|writer| **writer != on && **writer != self.id);
             by_path.extend(others.map(|writer| (module, ResourceTrigger { on: writer.clone(), action })));
@@ -105,17 +104,13 @@ impl ChangedPaths {
                 for folder in find_folder(id).into_iter().chain(emptied) {
                     changed.by_folder.entry(folder).or_default().insert(id.clone());
                 }
-                if let Some(path) = find_only_path(id).filter(|_| !step.change.replaces.is_empty()) {
+                if let Some(path) = id.only_path().filter(|_| !step.change.replaces.is_empty()) {
                     changed.by_file.entry(path).or_default().insert(id.clone());
                 }
             }
         }
         changed
     }
-}
-
-fn find_only_path(id: &ResourceId) -> Option<String> {
-    <[String; 1]>::try_from(id.footprint().paths).ok().map(|[path]| path)
 }
 
 fn find_folder(id: &ResourceId) -> Option<String> {

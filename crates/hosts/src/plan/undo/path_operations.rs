@@ -211,18 +211,17 @@ fn describe_restore(PathRestore { path, wanted, now, copy, .. }: &PathRestore<'_
     };
     let mut diff = ResourceDiff::default();
     if wanted.kind == PathKind::Link && wanted.has_other_content(now) {
-        let present_target = (now.kind == PathKind::Link).then(|| now.content.clone());
-        diff = diff.attribute("target", present_target, Some(wanted.content.clone()));
+        let present_target = (now.kind == PathKind::Link).then_some(now.content.as_str());
+        diff.add("target", present_target, Some(&wanted.content));
     } else if wanted.kind == now.kind {
         if copy.is_some() && wanted.has_other_content(now) {
-            diff =
-                diff.attribute("content", None, Some(format!("as before the run ({} bytes, not shown)", wanted.size)));
+            diff.add("content", None, Some(&format!("as before the run ({} bytes, not shown)", wanted.size)));
         }
         for (name, before, after) in now.list_other_access(wanted) {
-            diff = diff.attribute(name, Some(before), Some(after));
+            diff.add(name, Some(&before), Some(&after));
         }
         for name in wanted.list_other_attributes(now) {
-            diff = diff.attribute(name, None, Some("as before the run".to_owned()));
+            diff.add(name, None, Some("as before the run"));
         }
     }
 

@@ -154,11 +154,8 @@ impl<'a> UndoPlanner<'a> {
             let show = |lines: &StateLines, hidden: &str| {
                 lines.get(*name).map(|value| if name.starts_with('!') { hidden } else { value }.to_owned())
             };
-            diff = diff.attribute(
-                name.trim_start_matches('!'),
-                show(now, "set").filter(|_| !name.starts_with('!') || !before.contains_key(*name)),
-                show(before, "as before the run"),
-            );
+            let present = show(now, "set").filter(|_| !name.starts_with('!') || !before.contains_key(*name));
+            diff.add(name.trim_start_matches('!'), present.as_deref(), show(before, "as before the run").as_deref());
         }
         let joined = Vec::from_iter(names.iter().copied()).join("\n");
         let is_removed_user = is_new && state.kind == NodeState::USER;

@@ -50,7 +50,7 @@ impl UnitSteps {
         self.words.push(word);
         if let Some((name, is_on)) = change {
             let (before, after) = if is_on { ("no", "yes") } else { ("yes", "no") };
-            self.diff = std::mem::take(&mut self.diff).attribute(name, Some(before.to_owned()), Some(after.to_owned()));
+            self.diff.add(name, Some(before), Some(after));
         }
     }
 

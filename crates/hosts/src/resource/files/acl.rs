@@ -165,7 +165,7 @@ impl Resource for AclResource {
 
         let note = self.check_target(found.follow_links().0, number.is_some(), wider_mask.is_some(), effects)?;
         let mut diff =
-            ResourceDiff::default().attribute("rights", before.map(format_rights), self.rights.map(format_rights));
+            ResourceDiff::of("rights", before.map(format_rights).as_deref(), self.rights.map(format_rights).as_deref());
         if let Some((old, new)) = wider_mask {
             diff.add("mask", Some(&format_rights(old)), Some(&format_rights(new)));
         }

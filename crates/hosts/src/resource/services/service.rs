@@ -372,11 +372,6 @@ impl ServiceResource {
         self.attributes.states
     }
 
-    /// True if it runs and is enabled because the data gives only its name.
-    pub fn is_bare(&self) -> bool {
-        self.is_bare
-    }
-
     /// Refuses a unit that cannot get these states.
     fn check_unit(&self, found: &UnitState, states: ServiceStates, effects: &PlannedEffects) -> Result<(), Problem> {
         if found.is_broken() {

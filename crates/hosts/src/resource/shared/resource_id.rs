@@ -48,6 +48,11 @@ impl ResourceId {
     pub fn footprint(&self) -> Footprint {
         self.rules().map_or(Footprint::NODE, |kind| (kind.footprint)(self.name()))
     }
+
+    /// The path that the resource touches, if there is exactly one.
+    pub fn only_path(&self) -> Option<String> {
+        <[String; 1]>::try_from(self.footprint().paths).ok().map(|[path]| path)
+    }
 }
 
 impl From<&str> for ResourceId {

@@ -162,7 +162,11 @@ impl SwapAreaResource {
             verb: if is_new { OperationVerb::Create } else { OperationVerb::Change },
             creates: is_new,
             title: format!("{} {path}", if is_file { "create the swap file" } else { "format the swap device" }),
-            diff: ResourceDiff::default().attribute("size", found_size.map(format_size), self.size.map(format_size)),
+            diff: ResourceDiff::of(
+                "size",
+                found_size.map(format_size).as_deref(),
+                self.size.map(format_size).as_deref(),
+            ),
             action: OperationAction::call("swap_make", [path, &self.format_bytes()]),
             undo: if is_new { Undo::saves(new_file) } else { self.build_remake(found_size) },
             remarks: Vec::from_iter(shortage.map(|shortage| ("space", format!("{shortage} before this run")))),

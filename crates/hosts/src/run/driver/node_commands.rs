@@ -97,29 +97,12 @@ impl HostDriver {
 
     /// Reads the locks of the nodes.
     pub fn read_locks(&self, selected: SelectedTargets) -> Result<Vec<LockStatus>> {
-        let mut locks = self.visit_nodes(
-            &selected.targets,
-            "reading locks",
-            async |runner, targets| runner.read_locks(targets).await,
-            |lock| lock.answer.as_ref().err(),
-        )?;
-        locks.extend(selected.broken.into_iter().map(LockStatus::from));
-        locks.order_by(|a, b| a.node.cmp(&b.node));
-        Ok(locks)
+        self.visit_selected(selected, "reading locks", async |runner, targets| runner.read_locks(targets).await)
     }
 
     /// Reads what the nodes remember of their last applies.
     pub fn read_statuses(&self, selected: SelectedTargets) -> Result<Vec<NodeResult<NodeStatus>>> {
-        let mut statuses = self.visit_nodes(
-            &selected.targets,
-            "connecting",
-            async |runner, targets| runner.read_statuses(targets).await,
-            |status| status.answer.as_ref().err(),
-        )?;
-
-        statuses.extend(selected.broken.into_iter().map(NodeResult::from));
-        statuses.order_by(|a, b| a.node.cmp(&b.node));
-        Ok(statuses)
+        self.visit_selected(selected, "connecting", async |runner, targets| runner.read_statuses(targets).await)
     }
 
     /// Puts the nodes on `hold`, or lifts their holds without one.
@@ -128,16 +111,20 @@ impl HostDriver {
         selected: SelectedTargets,
         hold: Option<&NodeHold>,
     ) -> Result<Vec<NodeResult<HoldChange>>> {
-        let mut changes = self.visit_nodes(
-            &selected.targets,
-            "connecting",
-            async |runner, targets| runner.change_holds(targets, hold).await,
-            |change| change.answer.as_ref().err(),
-        )?;
+        self.visit_selected(selected, "connecting", async |runner, targets| runner.change_holds(targets, hold).await)
+    }
 
-        changes.extend(selected.broken.into_iter().map(NodeResult::from));
-        changes.order_by(|a, b| a.node.cmp(&b.node));
-        Ok(changes)
+    /// Returns the results by name, together with those of the nodes whose settings are invalid.
+    fn visit_selected<T>(
+        &self,
+        selected: SelectedTargets,
+        title: &str,
+        work: impl AsyncFn(&HostRunner, Vec<NodeTarget>) -> Vec<NodeResult<T>>,
+    ) -> Result<Vec<NodeResult<T>>> {
+        let mut results = self.visit_nodes(&selected.targets, title, work, |result| result.answer.as_ref().err())?;
+        results.extend(selected.broken.into_iter().map(NodeResult::from));
+        results.order_by(|a, b| a.node.cmp(&b.node));
+        Ok(results)
     }
 
     pub(super) fn plan_targets(

@@ -240,9 +240,4 @@ impl ResourceDiff {
     pub fn has(&self, name: &str) -> bool {
         self.attributes.iter().any(|attribute| attribute.name == name)
     }
-
-    pub fn attribute(mut self, name: &str, before: Option<String>, after: Option<String>) -> ResourceDiff {
-        self.attributes.push(AttributeDiff { name: name.to_owned(), before, after });
-        self
-    }
 }

@@ -33,10 +33,9 @@ const ACTIONS: [(&str, &str, Option<&str>, Option<&str>); 10] = [
 pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChange> {
     let text = |of: &PlainValue, key: &str| of.get(key).and_then(PlainValue::as_str).map(str::to_owned);
     let digest = text(plan, "plan")?;
-    let rows = |key: &str| plan.get(key).and_then(PlainValue::as_list).unwrap_or_default();
     let mut diff = ResourceDiff::default();
     let mut counts = [0_usize; ACTIONS.len()];
-    for row in rows("changes") {
+    for row in plan.get_list("changes") {
         let (address, action) = (text(row, "address")?, text(row, "action")?);
         let at = ACTIONS.iter().position(|(word, ..)| *word == action)?;
         if let Some(count) = counts.get_mut(at) {
@@ -44,7 +43,7 @@ pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChang
         }
         diff.attributes.push(build_attribute_diff(address, at, text(row, "because")));
     }
-    for row in rows("outputs") {
+    for row in plan.get_list("outputs") {
         let (output, action) = (text(row, "output")?, text(row, "action")?);
         let at = ACTIONS.iter().position(|(word, ..)| *word == action)?;
         diff.attributes.push(build_attribute_diff(format!("output {output}"), at, None));

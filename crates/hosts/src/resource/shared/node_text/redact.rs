@@ -240,10 +240,10 @@ mod tests {
         let mask = Mask::new();
         mask.add("new-secret");
         let show = |attributes: &[(&str, &str, &str)]| -> Vec<String> {
-            let add = |diff: ResourceDiff, (name, before, after): &(&str, &str, &str)| {
-                diff.attribute(name, Some((*before).to_owned()), Some((*after).to_owned()))
-            };
-            let diff = attributes.iter().fold(ResourceDiff::default(), add);
+            let mut diff = ResourceDiff::default();
+            for (name, before, after) in attributes {
+                diff.add(name, Some(before), Some(after));
+            }
             diff.redacted_attributes(&mask).into_iter().filter_map(|attribute| attribute.before).collect()
         };
         let fstab = "//nas/x /x cifs pass-by=old 0 0";

@@ -5,7 +5,7 @@ use super::{RecordedOutcome, RunHistory, RunRecord};
 use crate::plan::undo::StoppedRun;
 use crate::run::RunMode;
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{PlainValue, Problem};
+use suil_base::core::Problem;
 
 /// The newest run that began to apply a plan with some node.
 pub struct LastApply<'a> {
@@ -44,7 +44,7 @@ impl RunRecord {
             self.outcomes()?.into_iter().filter(|(_, outcome)| outcome.is_done()).map(|(node, _)| node).collect();
 
         let plan = self.plan()?.unwrap_or_default();
-        let nodes = plan.get("nodes").and_then(PlainValue::as_list).unwrap_or_default().iter();
+        let nodes = plan.get_list("nodes").iter();
         let planned = nodes.filter_map(|node| Some((get_text(node.get("undo")?, "run"), get_text(node, "node"))));
         Ok(planned.filter(|(_, node)| done.contains(node)).collect())
     }

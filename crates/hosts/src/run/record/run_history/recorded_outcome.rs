@@ -99,8 +99,7 @@ pub(super) fn get_text(value: &PlainValue, key: &str) -> String {
 }
 
 pub(super) fn get_texts(value: &PlainValue, key: &str) -> Vec<String> {
-    let list = value.get(key).and_then(PlainValue::as_list).unwrap_or_default();
-    list.iter().filter_map(PlainValue::as_str).map(str::to_owned).collect()
+    value.get_list(key).iter().filter_map(PlainValue::as_str).map(str::to_owned).collect()
 }
 
 pub(super) fn to_number(value: &PlainValue) -> Option<f64> {
@@ -113,7 +112,7 @@ pub(super) fn to_number(value: &PlainValue) -> Option<f64> {
 
 /// The progress of each planned node in a run without a summary.
 pub(super) fn derive_outcomes(plan: &PlainValue, events: &[PlainValue]) -> Vec<(String, RecordedOutcome)> {
-    let nodes = plan.get("nodes").and_then(PlainValue::as_list).unwrap_or_default();
+    let nodes = plan.get_list("nodes");
     let name = |node: &PlainValue| node.get("node").and_then(PlainValue::as_str).map(str::to_owned);
     let nodes = nodes.iter().filter_map(|node| Some((name(node)?, node)));
     nodes.map(|(name, node)| (name.clone(), derive_outcome(&name, node, events))).collect()
@@ -121,10 +120,7 @@ pub(super) fn derive_outcomes(plan: &PlainValue, events: &[PlainValue]) -> Vec<(
 
 fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> RecordedOutcome {
     let own = events.iter().filter(|event| event.get("node").and_then(PlainValue::as_str) == Some(name));
-    let mut end = RecordedOutcome {
-        planned: node.get("operations").and_then(PlainValue::as_list).unwrap_or_default().len(),
-        ..RecordedOutcome::default()
-    };
+    let mut end = RecordedOutcome { planned: node.get_list("operations").len(), ..RecordedOutcome::default() };
     // The operations that have begun, with their titles. Watched services end after later operations.
     let (mut begun, mut told) = (Vec::new(), None);
     let (mut sent, mut answered) = (0, 0);
@@ -148,7 +144,7 @@ fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> Recor
             _ => {}
         }
     }
-    let planned = node.get("operations").and_then(PlainValue::as_list).unwrap_or_default();
+    let planned = node.get_list("operations");
     let next = usize::try_from(answered).ok().and_then(|at| planned.get(at)).filter(|_| sent > answered);
     let open = begun.pop().map(|(_, title)| title).or_else(|| next.map(|operation| get_text(operation, "title")));
     end.outcome = match (told, &open) {

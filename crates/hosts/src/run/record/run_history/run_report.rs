@@ -158,7 +158,7 @@ impl<'a> OperationEvents<'a> {
         for event in events {
             let word = |key: &str| event.get(key).and_then(PlainValue::as_str);
             if let (Some("undone"), Some(node)) = (word("event"), word("node")) {
-                let ids = event.get("operations").and_then(PlainValue::as_list).unwrap_or_default();
+                let ids = event.get_list("operations");
                 told.undone.extend(ids.iter().filter_map(PlainValue::as_int).map(|id| (node, id)));
             }
             let (Some(node), Some(id)) = (word("node"), event.get("operation").and_then(PlainValue::as_int)) else {
