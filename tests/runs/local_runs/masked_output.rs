@@ -106,3 +106,17 @@ fn the_reason_for_a_skipped_command_hides_a_password_in_its_guard() {
     let line = said.lines().find(|line| line.contains("was no longer needed")).expect(&said);
     assert!(line.contains("pg://kim:***@db/x"), "{line}");
 }
+
+#[test]
+fn a_secret_that_is_a_word_of_an_answer_changes_no_verdict() {
+    let mut sandbox = NodeSandbox::new(&["demo"]);
+    sandbox.set("SUIL_AGE_KEY", IDENTITY);
+    sandbox.set("SUIL_AGE_RECIPIENT", RECIPIENT);
+    let sealed = sandbox.suil(&["encrypt", "needed"]).expect(0).stdout;
+    sandbox.data(&format!("demo: {{key: {}}}\n", sealed.trim()));
+    let commands = "command('a', run = 'touch @/a', creates = '@/a', environment = {'KEY': config.key}), \
+        command('b', run = 'exit 1', unless = 'test -e @/a')";
+    sandbox.module("demo", "key = t.secret()", &format!("def resources(config):\n    return [{commands}]\n"));
+
+    sandbox.suil(&["apply", "--role", "demo", "--confirm"]).expect(0);
+}

@@ -33,6 +33,7 @@ pub struct UnitState {
 
 /// The fields that a complete answer has. Both forms are read as a [`UnitState`], because a unit may run on without its file.
 #[derive(Fields)]
+#[expect(clippy::large_enum_variant, reason = "it only checks an answer, and is never kept")]
 enum CompleteUnitAnswer {
     #[field(load = "not-found")]
     Missing {

@@ -3,7 +3,7 @@
 use super::{FactRequest, Facts, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction};
 use std::sync::Arc;
 
-/// A resource that reacts to changes of others, such as a service. See [`Resource::as_triggered`].
+/// A resource that reacts to changes of other resources, such as a service. See [`Resource::as_triggered`].
 pub trait TriggerRules {
     /// The reactions of this resource to changes of others: `(id of the other, what to do)`.
     fn triggers(&self) -> Vec<ResourceTrigger>;

@@ -20,7 +20,7 @@ struct MountsFact {
     mounts: Vec<String>,
     /// Two lines for each path in it that a mount shows: the path, and the mount point.
     sources: Option<Vec<String>>,
-    /// For a home: why it is not that of its user alone; may be empty.
+    /// For a home: why it does not belong to its user alone; may be empty.
     shared: Option<String>,
 }
 

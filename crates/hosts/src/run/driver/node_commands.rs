@@ -114,7 +114,7 @@ impl HostDriver {
         self.visit_selected(selected, "connecting", async |runner, targets| runner.change_holds(targets, hold).await)
     }
 
-    /// Returns the results by name, together with those of the nodes whose settings are invalid.
+    /// Returns the results by name, including the nodes whose settings are invalid.
     fn visit_selected<T>(
         &self,
         selected: SelectedTargets,

@@ -7,7 +7,7 @@ pub struct ControlDownload {
     /// `Name: value`; secret.
     pub headers: Vec<String>,
     pub sha256: Option<String>,
-    /// Those of the OpenPGP keys that the file must contain, and no others. Empty: it can be anything.
+    /// The file must contain exactly the OpenPGP keys with these fingerprints. If there are none, it can be anything.
     pub fingerprints: Vec<String>,
 }
 

@@ -57,7 +57,7 @@ pub trait Fields: Sized {
         }
     }
 
-    /// Reads an answer that [`Fields::parse`] has accepted, or that of a test, where an omitted field is blank.
+    /// Reads an answer that [`Fields::parse`] has accepted. Tests may omit fields, which are then blank.
     fn from_fields(fields: &FactFields) -> Self {
         Self::read(&mut FieldReader { fields, missing: Vec::new(), invalid: None })
     }
