@@ -97,7 +97,8 @@ fn the_title_of_a_skipped_command_is_masked() {
 #[test]
 fn the_reason_for_a_skipped_command_hides_a_password_in_its_guard() {
     let sandbox = NodeSandbox::new(&["demo"]);
-    let guard = ": pg://kim:7k3z@db/x; test -e @/a";
+    // The sandbox would replace a plain `@`.
+    let guard = r": pg://kim:7k3z\x40db/x; test -e @/a";
     let commands =
         format!("command('a', run = 'touch @/a', creates = '@/a'), command('b', run = ':', unless = '{guard}')");
     sandbox.module("demo", "", &format!("def resources(config):\n    return [{commands}]\n"));
