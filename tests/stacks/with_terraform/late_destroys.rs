@@ -54,7 +54,7 @@ fn a_removed_stack_is_destroyed_after_a_squash_merge_and_without_a_store() {
 
         if !has_store {
             tree.forget_runs();
-            assert_says(&tree.infra("destroy --removed --confirm").expect(0), &["name it with `--stacks`"]);
+            assert_says(&tree.infra("destroy --removed --confirm").expect(3), &["name it with `--stacks`"]);
         }
         assert_says(&tree.infra("destroy --removed --stacks stacks/web --confirm").expect(0), &["1 destroyed"]);
     }
