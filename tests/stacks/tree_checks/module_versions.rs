@@ -215,5 +215,5 @@ fn a_registry_is_asked_over_tls_with_its_token() {
     let left = sandbox.run_in("", &[("SSL_CERT_FILE", &other.display().to_string())], &["infra", "versions"]);
     assert_eq!(left.status, 1, "{}", left.stdout);
     assert!(left.stderr.contains("gives no answer: invalid peer certificate"), "{}", left.stderr);
-    assert_eq!(asked.lock().len(), 0, "nothing is told to a stranger");
+    assert_eq!(asked.lock().len(), 0, "a server with an untrusted certificate gets no request");
 }

@@ -36,7 +36,7 @@ const WEAK_HINTS: &[&str] = &["pass", "pw", "pin", "secret", "token", "key", "cr
 /// Values that are never secrets, whatever their name is.
 const PLAIN: &[&str] = &["", "yes", "no", "true", "false", "on", "off", "none", "null", "nil", "\"\"", "''", "{", "["];
 
-/// Compiles a fixed pattern in which `{names}` stands for the endings of the names of secrets.
+/// Compiles a fixed pattern, after replacing `{names}` with the usual endings of secret names, such as `password`.
 ///
 /// `lazy_regex!` takes only literals, so each pattern would need its own copy of the names. An invalid pattern panics in
 /// the first test that masks a text.

@@ -11,7 +11,7 @@ const MOST: usize = 256;
 /// A parsed pattern.
 #[derive(Clone, Debug)]
 pub struct PathGlob {
-    /// The patterns that its braces stand for. One of them must match.
+    /// The patterns after its braces are expanded. A path must match at least one.
     alternatives: Vec<Vec<GlobSegment>>,
 }
 

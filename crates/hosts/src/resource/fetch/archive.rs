@@ -36,7 +36,7 @@ const NAMED_PATHS: usize = 5;
 #[derive(Fields)]
 struct ArchiveFact {
     state: FolderState,
-    /// The line that identifies the unpacked archive; empty if there is none.
+    /// The record of which archive was unpacked here; empty if the folder has no such record.
     mark: String,
     /// Words `OWNER:GROUP` from which the mark may have been made.
     accounts: String,

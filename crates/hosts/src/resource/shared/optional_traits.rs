@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 /// A resource that reacts to changes of other resources, such as a service. See [`Resource::as_triggered`].
 pub trait TriggerRules {
-    /// The reactions of this resource to changes of others: `(id of the other, what to do)`.
+    /// The resources whose changes it reacts to, each with the action to take.
     fn triggers(&self) -> Vec<ResourceTrigger>;
 
     /// The change that a trigger requests: a restart, a reload, a command. `None` if the resource's own changes include

@@ -15,7 +15,7 @@ pub trait Declared {
 
     fn common(&self) -> &CommonAttributes;
 
-    /// Identifies the resource among those of its kind: a path, the name of a package, …
+    /// The name that is unique within its kind, such as a path or a package's name.
     fn name(&self) -> &str {
         &self.common().name
     }

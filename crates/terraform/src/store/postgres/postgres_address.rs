@@ -234,7 +234,7 @@ fn format_place(config: &Config) -> String {
     format!("postgres://{}/{database}{folder}", hosts.join(","))
 }
 
-/// Reads a path in which `%2F` and other escapes stand for characters.
+/// Decodes the percent escapes in a path, such as `%2F`.
 fn decode_path(value: &str) -> PathBuf {
     percent_decode_str(value).decode_utf8_lossy().into_owned().into()
 }
