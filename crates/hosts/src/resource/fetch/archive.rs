@@ -1,13 +1,14 @@
-//! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive replaces
-//! the files of the old one, and keeps all others. A file beside the folder says which archive it is from, and which files it had.
+//! `archive`: a folder with the content of an archive, from a web server, the module or the node. A new archive
+//! replaces the files of the old one, and keeps all others. The mark, a hidden file beside the folder, records which
+//! archive was unpacked and which files it had.
 
 use super::archive_attributes::{ArchiveAttributes, ArchiveSource};
 use super::checkout_fact::FolderState;
 use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source;
 use crate::impl_declared;
-use crate::resource::files::file;
 use crate::resource::files::folder_content::PathList;
+use crate::resource::files::{ChangeResult, file};
 use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
 use suil_base::core::{digest, shell};
@@ -28,9 +29,10 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-/// The request for the paths in it that were added or changed.
+/// The fact that lists the paths in the folder which were added or changed on the node.
 const ADDITIONS_FACT: &str = "archive_additions";
 
+/// The number of added paths that a plan names.
 const NAMED_PATHS: usize = 5;
 
 #[derive(Fields)]
@@ -38,7 +40,7 @@ struct ArchiveFact {
     state: FolderState,
     /// The record of which archive was unpacked here; empty if the folder has no such record.
     mark: String,
-    /// Words `OWNER:GROUP` from which the mark may have been made.
+    /// Candidates for the owner and group in the mark, as `OWNER:GROUP` separated by spaces.
     accounts: String,
 }
 
@@ -82,7 +84,7 @@ impl Resource for ArchiveResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let mut changes = Vec::from_iter(self.compare_folder(facts, effects, force)?);
+        let mut changes = self.compare_folder(facts, effects, force)?;
         let ArchiveSource::Url(url) = &self.source else { return Ok(changes) };
 
         let addresses = KnownAddresses::read(self, url, facts);
@@ -123,16 +125,11 @@ impl ScopeRules for ArchiveResource {
 }
 
 impl ArchiveResource {
-    fn compare_folder(
-        &self,
-        facts: &Facts,
-        effects: &PlannedEffects,
-        force: bool,
-    ) -> Result<Option<ResourceChange>, Problem> {
+    fn compare_folder(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> ChangeResult {
         let fact: ArchiveFact = facts.require(self, &self.request())?;
         let is_full = fact.state == FolderState::Full;
         if is_full && fact.mark == self.mark() && !force {
-            return Ok(None);
+            return Ok(Vec::new());
         }
 
         let refuse = |what: &str| self.problem(what).help("move it away on the node, or use another path");
@@ -146,14 +143,17 @@ impl ArchiveResource {
 
         let request = mounts_below::request_mounts(self.name());
         let mounts = mounts_below::MountsBelow::read(self, self.name(), &request, facts, effects)?;
-        if let Some(before) = self.find_marked_access(&fact).filter(|_| is_full && !force) {
+        if is_full
+            && !force
+            && let Some(before) = self.find_marked_access(&fact)
+        {
             mounts.reject(|_| true)?;
-            return Ok(Some(self.change_access(before)));
+            return Ok(vec![self.change_access(before)]);
         }
 
         // The first archive may be the source of a mount that is only declared so far.
         if is_full { mounts.reject_removal(|_| true) } else { mounts.reject(|_| true) }?;
-        self.unpack(&fact, facts, effects).map(Some)
+        Ok(vec![self.unpack(&fact, facts, effects)?])
     }
 
     fn unpack(&self, fact: &ArchiveFact, facts: &Facts, effects: &PlannedEffects) -> Result<ResourceChange, Problem> {
@@ -221,15 +221,15 @@ impl ArchiveResource {
         FactRequest::typed::<PathList>(ADDITIONS_FACT, [self.name()]).outside_state()
     }
 
-    /// The owner and group with which this archive has the mark on the node. The mark has only a digest of them, so this tries the
-    /// accounts in the answer.
+    /// If only the owner or the group has changed, returns the old ones. The mark has only a digest of them, so each
+    /// candidate is tried.
     fn find_marked_access<'a>(&self, fact: &'a ArchiveFact) -> Option<[&'a str; 2]> {
         let pairs = fact.accounts.split(' ').filter_map(|pair| pair.split_once(':')).chain([("-", "-")]);
-        let mut all = pairs.clone().flat_map(|(owner, _)| pairs.clone().map(move |(_, group)| [owner, group]));
-        all.find(|access| self.format_mark(*access) == fact.mark)
+        let mut candidates = pairs.clone().flat_map(|(owner, _)| pairs.clone().map(move |(_, group)| [owner, group]));
+        candidates.find(|access| self.format_mark(*access) == fact.mark)
     }
 
-    /// The change of owner and group alone, which removes nothing.
+    /// The change that sets only the owner and the group, without unpacking again.
     fn change_access(&self, before: [&str; 2]) -> ResourceChange {
         let [owner, group] = self.access();
         let show = |account| Some(if account == "-" { "the default" } else { account });
@@ -258,14 +258,15 @@ impl ArchiveResource {
     }
 
     fn format_mark(&self, [owner, group]: [&str; 2]) -> String {
-        let rest = format!("{} {owner}:{group} {:?}", self.attributes.strip, self.attributes.only);
-        format!("{} {:.12}", self.sha256, digest::sha256(rest.as_bytes()))
+        let settings = format!("{} {owner}:{group} {:?}", self.attributes.strip, self.attributes.only);
+        format!("{} {:.12}", self.sha256, digest::sha256(settings.as_bytes()))
     }
 
     /// Adds the files that were changed on the node, and the remarks about what stays.
     fn describe_paths_on_node(&self, change: &mut ResourceChange, mut on_node: PathList) {
         let added = Vec::from_iter(on_node.paths.extract_if(.., |path| path.ends_with('/')));
-        // The node lists the changed files first, so the paths that it has left out are added ones.
+        // The node marks added paths with a final `/`. It lists the changed files first, so all omitted paths are added
+        // ones.
         let added_count = if added.is_empty() { 0 } else { on_node.count - on_node.paths.len() };
         on_node.count -= added_count;
 

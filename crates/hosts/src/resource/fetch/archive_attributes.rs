@@ -69,7 +69,7 @@ impl ArchiveAttributes {
 }
 
 impl ArchiveSource {
-    /// The programs for the format that the name shows. The node decides by the content, and checks again.
+    /// The programs that unpack the archive, judged by its name or its first bytes. The node checks the format again.
     pub fn list_unpackers(&self) -> &'static [&'static str] {
         let name = match self {
             ArchiveSource::Url(url) => url.split(['?', '#']).next().unwrap_or_default(),

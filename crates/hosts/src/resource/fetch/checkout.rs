@@ -1,8 +1,9 @@
-//! `checkout`: a folder with one commit of a git repository. The plan names the commit: the control machine asks the
-//! repository which one a branch or a tag means.
+//! `checkout`: a folder with one commit of a git repository. So that the plan can name the commit, the control machine
+//! (the one that runs suil) asks the repository which commit a branch or a tag points to.
 
 use super::checkout_attributes::CheckoutAttributes;
 use super::checkout_fact::{CheckoutFact, FolderState, Git, GitClone, LocalRefs};
+use super::web_source::call_with_secret_file;
 use crate::impl_declared;
 use crate::resource::files::other_writer;
 use crate::resource::shared::changes::originals;
@@ -26,7 +27,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-/// A checkout with more edited files is refused. The node reports one more.
+/// A checkout with more edited files is refused. The node reports up to one more, which shows that there are too many.
 const MOST_EDITS: usize = 100;
 
 /// The kind of an answer that the control machine adds to the facts.
@@ -90,6 +91,10 @@ impl Resource for CheckoutResource {
         wanted
     }
 
+    fn wanted_path(&self) -> WantedPath {
+        WantedPath { owner: Some(self.attributes.owner.clone()), ..WantedPath::default() }
+    }
+
     fn hashed_contents(&self) -> Vec<&[u8]> {
         self.attributes.key.iter().map(|key| key.0.as_bytes()).collect()
     }
@@ -106,7 +111,7 @@ impl Resource for CheckoutResource {
         let after = format!("{} ({})", shorten_commit(&commit), self.attributes.revision());
         if fact.state != FolderState::Clone {
             change.diff.add("commit", None, Some(&after));
-            let action = self.build_action(String::new(), &commit);
+            let action = self.build_action("", &commit);
             return Ok(vec![ResourceChange { verb: OperationVerb::Create, action, ..change }]);
         }
 
@@ -133,7 +138,7 @@ impl Resource for CheckoutResource {
             change.undo.states.extend(edits.into_iter().map(|path| NodeState::File(path, FileCopy::Unknown)));
             change.remarks.push(("keeps", originals::EDITED_COPY.to_owned()));
         }
-        Ok(vec![ResourceChange { action: self.build_action(script, &commit), ..change }])
+        Ok(vec![ResourceChange { action: self.build_action(&script, &commit), ..change }])
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
@@ -149,7 +154,7 @@ impl Resource for CheckoutResource {
             state: FolderState::Clone,
             owner: owner.clone(),
             git: Git::Installed { refs: LocalRefs(refs) },
-            said: Some(vec![commit.clone(), commit, repo.clone(), "origin".to_owned()]),
+            git_output: Some(vec![commit.clone(), commit, repo.clone(), "origin".to_owned()]),
             lacks: None,
             writer: None,
         };
@@ -169,6 +174,7 @@ impl CheckoutRules for CheckoutResource {
 
     fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
         let Ok(fact) = facts.read::<CheckoutFact>(&self.request()) else { return Vec::new() };
+        // A line of `git status` is, for example, ` M src/main.c`.
         let find_path = |change: &String| {
             let (state, name) = change.split_at_checked(3)?;
             let is_edit = state.chars().all(|letter| " AMDT".contains(letter)) && !name.contains('\\');
@@ -188,9 +194,8 @@ impl CheckoutResource {
     /// Checks that git can run in the folder. Returns a note if that depends on an earlier operation.
     fn check_folder(&self, fact: &CheckoutFact, effects: &PlannedEffects) -> Result<Option<ChangeNote>, Problem> {
         if fact.state == FolderState::Other {
-            return Err(self
-                .problem("the path is not a folder")
-                .expected("expected a folder, or nothing at this path"));
+            let problem = self.problem("the path is not a folder");
+            return Err(problem.expected("expected a folder, or nothing at this path"));
         }
         if fact.state == FolderState::Full && fact.git != Git::Missing {
             return Err(self
@@ -199,7 +204,8 @@ impl CheckoutResource {
                 .help("move it away on the node, or use another path"));
         }
 
-        // With another writer, the state of a clone was not read, so earlier operations do not help.
+        // If another user can change a clone, the node does not run git in it. Its state is then unknown, whatever an
+        // earlier operation repairs.
         let earlier = if fact.state == FolderState::Clone { &PlannedEffects::default() } else { effects };
         let writer = fact.writer.as_deref().unwrap_or_default();
         let note = other_writer::check_other_writer(self, &self.attributes.owner, writer, earlier)?;
@@ -242,7 +248,7 @@ impl CheckoutResource {
     fn check_edits(&self, clone: &GitClone, facts: &Facts, effects: &PlannedEffects) -> Result<Vec<String>, Problem> {
         let edits = self.list_edited_files(facts);
 
-        // The data would have to write its own file again, and an unfinished merge is more than an edit.
+        // Only plain edits can be replaced: not a file that another resource declares, and not an unfinished merge.
         if edits.iter().any(|path| effects.declared_paths.contains(path)) || edits.len() < clone.changes.len() {
             let problem = self.problem("files of the checkout were changed on the node");
             let problem = clone.changes.iter().take(5).cloned().fold(problem, Problem::note);
@@ -256,13 +262,10 @@ impl CheckoutResource {
     }
 
     /// Runs `script`, and then checks out the commit.
-    fn build_action(&self, script: String, commit: &str) -> OperationAction {
+    fn build_action(&self, script: &str, commit: &str) -> OperationAction {
         let CheckoutAttributes { repo, owner, key, depth, submodules, .. } = &self.attributes;
         let arguments = shell::join([self.name(), owner, repo, commit, &depth.to_string(), format_flag(*submodules)]);
-
-        let Some(key) = key else { return OperationAction::script(format!("{script}check_out {arguments}\n")) };
-        let action = OperationAction::script(format!("{script}check_out {arguments} \"$1\"\n"));
-        action.with_upload(FileContent::Bytes(key.0.as_bytes().into()), None)
+        call_with_secret_file(&format!("{script}check_out {arguments}"), key.as_ref().map(|key| key.0.as_str()))
     }
 
     /// Keeps copies of the edited files, and tells `check_out` to replace them.
@@ -285,8 +288,7 @@ impl CheckoutResource {
 
         find_commit_in_refs(&refs, revision).ok_or_else(|| {
             let problem = self.problem(&format!("{} has no `{revision}`", self.attributes.repo)).about_value(revision);
-            let failure = refs.lines().find(|line| line.starts_with("fatal:")).map(str::to_owned);
-            let problem = failure.into_iter().fold(problem, Problem::note);
+            let problem = refs.lines().find(|line| line.starts_with("fatal:")).into_iter().fold(problem, Problem::note);
             problem.expected("expected a branch, a tag, or a commit with all its digits")
         })
     }
@@ -307,7 +309,7 @@ impl CheckoutResource {
 /// The commit in `folder`, if a checkout is declared there.
 pub(super) fn read_commit(facts: &Facts, folder: &str) -> Option<String> {
     let fact: CheckoutFact = facts.read(facts.find(KIND.name, folder)?.0).ok()?;
-    fact.said.is_some().then(|| fact.read_clone().head)
+    fact.git_output.is_some().then(|| fact.read_clone().head)
 }
 
 /// The commit that `git ls-remote` prints for a branch or a tag. As in git, a branch comes before a tag.
@@ -318,7 +320,7 @@ fn find_commit_in_refs(refs: &str, revision: &str) -> Option<String> {
         format!("refs/tags/{revision}"),
         revision.to_owned(),
     ];
-    let find = |name: &String| refs.lines().find_map(|line| line.split_once('\t').filter(|(_, found)| found == name));
+    let find = |name: &String| refs.lines().find_map(|line| line.split_once('\t').filter(|(_, other)| other == name));
     let (commit, _) = names.iter().find_map(find)?;
     is_commit(commit).then(|| commit.to_owned())
 }
@@ -329,7 +331,7 @@ fn is_commit(text: &str) -> bool {
 }
 
 fn shorten_commit(commit: &str) -> &str {
-    commit.get(..12).filter(|_| is_commit(commit)).unwrap_or(commit)
+    if is_commit(commit) { &commit[..12] } else { commit }
 }
 
 #[cfg(test)]

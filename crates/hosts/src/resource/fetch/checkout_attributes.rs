@@ -36,7 +36,7 @@ impl CheckoutAttributes {
     }
 }
 
-/// It ends with one line break, as ssh demands.
+/// The text of a private key. It ends with one line break, as ssh requires, and `Debug` does not show it.
 pub struct PrivateKey(pub String);
 
 impl AttributeValue for PrivateKey {

@@ -1,4 +1,4 @@
-//! The answer of `facts_checkout` about a folder.
+//! What a node says about the folder of a `checkout`. The shell function `facts_checkout` writes the answer.
 
 use crate::resource::shared::{Choice, FieldValue, Fields};
 
@@ -9,9 +9,10 @@ pub struct CheckoutFact {
     pub owner: String,
     #[field(flatten)]
     pub git: Git,
-    /// The lines of a [`GitClone`].
-    pub said: Option<Vec<String>>,
-    /// Has `history` for a shallow clone, and `submodules` if one is not checked out.
+    /// The output of git for a clone, which [`CheckoutFact::read_clone`] parses.
+    #[field(name = "said")]
+    pub git_output: Option<Vec<String>>,
+    /// Contains the word `history` for a shallow clone, and `submodules` if a submodule is not checked out.
     pub lacks: Option<String>,
     /// A user who could make git run a program as root.
     pub writer: Option<String>,
@@ -23,7 +24,7 @@ pub enum FolderState {
     Absent,
     Empty,
     Full,
-    /// Only for a checkout on a node with git: it is full, and has a `.git`.
+    /// The folder has a `.git`. Reported only for a checkout, on a node that has git.
     Clone,
     Other,
 }
@@ -55,7 +56,7 @@ impl FieldValue for LocalRefs {
     }
 }
 
-/// What git says about a clone. It has `none` for a value that is not set.
+/// What git says about a clone. A value that is not set is the word `none`.
 pub struct GitClone {
     pub head: String,
     pub url: String,
@@ -71,9 +72,9 @@ impl CheckoutFact {
     }
 
     pub fn read_clone(&self) -> GitClone {
-        let mut lines = self.said.iter().flatten().map(|line| line.trim_end().to_owned());
-        let [head, last, url, pushed] = std::array::from_fn(|_| lines.next().unwrap_or_default());
-        let has_local_commit = head != "none" && last != head && pushed.trim() == "none";
+        let mut lines = self.git_output.iter().flatten().map(|line| line.trim_end().to_owned());
+        let [head, set_by_suil, url, remote_branch] = std::array::from_fn(|_| lines.next().unwrap_or_default());
+        let has_local_commit = head != "none" && set_by_suil != head && remote_branch.trim() == "none";
         GitClone { head, url, has_local_commit, changes: lines.collect() }
     }
 }

@@ -7,7 +7,7 @@ use super::known_address::{KnownAddresses, format_check_call, to_address_entry};
 use super::web_source;
 use crate::impl_declared;
 use crate::resource::files::file::FileResource;
-use crate::resource::files::file_access::DesiredAccess;
+use crate::resource::files::file_access::{DesiredAccess, USUAL_FILE_MODE};
 use crate::resource::shared::path::{self, PathState};
 use crate::resource::shared::*;
 use suil_base::core::shell;
@@ -81,13 +81,13 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         source = Some(Arc::new(ControlDownload { url, headers, sha256: sha256.clone(), fingerprints: Vec::new() }));
     }
 
-    let access = DesiredAccess::new(ownership, permissions.mode, 0o644, ensure.is_present());
+    let access = DesiredAccess::new(ownership, permissions.mode, USUAL_FILE_MODE, ensure.is_present());
     let file = FileResource {
         content: source.clone().map(FileContent::Download),
         sha256,
         present: ensure.is_present(),
         shown: false,
-        write_words: "download".to_owned(),
+        write_verb: "download".to_owned(),
         ..FileResource::new("download", from.common(path.clone())?, path, access)
     };
     Ok(Arc::new(DownloadResource { file, source, via }))
@@ -109,6 +109,10 @@ impl Resource for DownloadResource {
             wanted.set("via", self.via.word());
         }
         wanted
+    }
+
+    fn wanted_path(&self) -> WantedPath {
+        self.file.wanted_path()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -172,7 +176,7 @@ impl ScopeRules for DownloadResource {
 }
 
 impl DownloadResource {
-    /// Downloads the file once, and discards it.
+    /// The action that tests a new address: it downloads the file once, and discards it.
     fn build_address_test(&self, source: &Arc<ControlDownload>) -> OperationAction {
         if self.via == Via::Control {
             // The control machine compares the digest before it uploads anything.
@@ -180,26 +184,21 @@ impl DownloadResource {
             return script.with_upload(FileContent::Download(source.clone()), Some("/var/tmp/download"));
         }
 
-        call_with_headers(format_check_call(&source.url, source.sha256.as_deref().unwrap_or("-")), &source.headers)
+        call_with_headers(&format_check_call(&source.url, source.sha256.as_deref().unwrap_or("-")), &source.headers)
     }
 
     fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
-        let found: PathState = facts.require(self, &self.file.request())?;
-        let real = shell::quote(path::resolve_links(self, self.name(), &found)?);
-        let (_, present_access) = found.follow_links();
-        let access = self.file.access.script_arguments(&found, (!found.is_missing()).then_some(present_access));
+        let state: PathState = facts.require(self, &self.file.request())?;
+        let real = shell::quote(path::resolve_links(self, self.name(), &state)?);
+        let (_, present_access) = state.follow_links();
+        let access = self.file.access.script_arguments(&state, (!state.is_missing()).then_some(present_access));
 
         let origin = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
-        Ok(call_with_headers(format!("download_file {real} {access} {origin}"), &source.headers))
+        Ok(call_with_headers(&format!("download_file {real} {access} {origin}"), &source.headers))
     }
 }
 
-/// Passes the headers as a file in the session's private folder, since the script of an operation is part of the plan.
-fn call_with_headers(call: String, headers: &[String]) -> OperationAction {
-    if headers.is_empty() {
-        return OperationAction::script(call + "\n");
-    }
-
-    let text = headers.join("\n") + "\n";
-    OperationAction::script(call + " \"$1\"\n").with_upload(FileContent::Bytes(text.into_bytes().into()), None)
+fn call_with_headers(call: &str, headers: &[String]) -> OperationAction {
+    let text: String = headers.iter().flat_map(|header| [header.as_str(), "\n"]).collect();
+    web_source::call_with_secret_file(call, non_empty(&text))
 }

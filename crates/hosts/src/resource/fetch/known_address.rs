@@ -1,12 +1,10 @@
-//! The address from which a file or an archive came. The node cannot show it, so a new address would otherwise change nothing.
+//! Remembers the address from which a file or an archive came, so that suil notices when the declared address changes.
 //!
-//! The node's list has an entry `address SHA256 PATH URL`, with the starts of the digests of the file and of the address. SHA256 is
-//! `-` for a trusted download.
+//! The list of managed resources on the node has an entry `address SHA256 PATH URL` for each. SHA256 and URL are the
+//! first 12 digits of the digests of the file and of the address. SHA256 is `-` for a trusted download.
 
 use crate::resource::shared::node_memory::NodeMemory;
-use crate::resource::shared::{
-    Facts, OperationAction, OperationVerb, Resource, ResourceChange, ResourceId, ScopeRules, Undo,
-};
+use crate::resource::shared::*;
 use suil_base::core::{digest, shell};
 
 const ENTRY: &str = "address";
@@ -35,15 +33,15 @@ fn remove_signature(url: &str) -> String {
     format!("{start}?{}", Vec::from_iter(query.split('&').filter(|parameter| !is_signature(parameter))).join("&"))
 }
 
-/// The entry of a resource in the node's list.
+/// The entry by which the node remembers the address of a resource.
 pub fn to_address_entry(resource: &dyn Resource, url: &str, sha256: Option<&str>) -> ResourceId {
     let address = digest_address(&remove_signature(url));
     ResourceId::new(ENTRY, &format!("{:.12} {} {address}", sha256.unwrap_or("-"), resource.name()))
 }
 
-/// What the node's list says about the path of a resource.
+/// The addresses that the node remembers for the path of a resource.
 pub struct KnownAddresses {
-    /// True if it has addresses, and not the present one.
+    /// True if the node remembers addresses, but not the declared one.
     pub has_changed: bool,
     outdated: Vec<ResourceId>,
 }
@@ -51,22 +49,18 @@ pub struct KnownAddresses {
 impl KnownAddresses {
     pub fn read(resource: &dyn Resource, url: &str, facts: &Facts) -> KnownAddresses {
         let memory = NodeMemory::read(facts);
-        let present = [digest_address(url), digest_address(&remove_signature(url))];
+        let read_address = |entry: &ResourceId| {
+            let (_sha256, path_and_address) = entry.name().split_once(' ')?;
+            let (path, address) = path_and_address.rsplit_once(' ')?;
+            (path == resource.name()).then(|| (entry.clone(), address.to_owned()))
+        };
+        let (mut entries, addresses): (Vec<_>, Vec<_>) =
+            memory.managed.list_kind(ENTRY).filter_map(read_address).unzip();
 
-        let (mut entries, mut has_present) = (Vec::new(), false);
-        for entry in memory.managed.list_kind(ENTRY) {
-            let Some((path, address)) = entry.name().split_once(' ').and_then(|(_, rest)| rest.rsplit_once(' ')) else {
-                continue;
-            };
-            if path == resource.name() {
-                has_present |= present.iter().any(|digest| digest == address);
-                entries.push(entry.clone());
-            }
-        }
-
-        let has_changed = !entries.is_empty() && !has_present;
-        entries.retain(|entry| Some(entry) != resource.as_scoped().and_then(ScopeRules::scope_entry).as_ref());
-        KnownAddresses { has_changed, outdated: entries }
+        let is_known = [url, &remove_signature(url)].iter().any(|url| addresses.contains(&digest_address(url)));
+        let wanted_entry = resource.as_scoped().and_then(ScopeRules::scope_entry);
+        entries.retain(|entry| Some(entry) != wanted_entry.as_ref());
+        KnownAddresses { has_changed: !addresses.is_empty() && !is_known, outdated: entries }
     }
 
     pub fn forget_others(&self, change: &mut ResourceChange) {
@@ -89,7 +83,7 @@ impl KnownAddresses {
     }
 }
 
-/// The call without its line end. A file with headers may follow.
+/// The shell command that tests an address. It has no line end, since a file with headers may follow.
 pub fn format_check_call(url: &str, sha256: &str) -> String {
     shell::join(["check_download", url, sha256])
 }

@@ -36,16 +36,16 @@ struct OldReleasesAttributes {
 struct OldReleasesFact {
     /// The names of the releases that can be removed.
     releases: Vec<String>,
-    /// A changed file of each release that stays.
+    /// For each release that is kept because it was changed on the node, one of its changed files.
     changed: Option<Vec<String>>,
 }
 
 #[derive(Debug)]
 struct OldReleases {
     common: CommonAttributes,
-    /// `None`: the `release` of the same folder.
+    /// `None` if the `release` of the same folder builds the new release.
     current: Option<String>,
-    /// `-`: no checkout is a release.
+    /// `-` if no checkout is taken for a release.
     repo: String,
 }
 
@@ -80,7 +80,7 @@ impl Resource for OldReleases {
             return Ok(Vec::new());
         }
 
-        // A broken release keeps serving after its migration, and then an older one is the way back.
+        // Until a deploy has passed its checks, the current release may be broken, and the older ones are the way back.
         if new_release.is_some() && NodeMemory::read(facts).has_unproven_runs() {
             return Ok(Vec::new());
         }
@@ -122,7 +122,8 @@ pub fn find_swept_folder(resource: &dyn Resource) -> Option<&str> {
 }
 
 impl OldReleases {
-    /// No release has the name `..`, so the node then lists all that are not serving.
+    /// Without `current`, the request names `..`, which is no release. The node then lists all releases that are not in
+    /// use.
     fn request(&self) -> FactRequest {
         let current = self.current.as_deref().unwrap_or("..");
         FactRequest::typed::<OldReleasesFact>(KIND.name, [self.name(), current, &self.repo])

@@ -56,7 +56,7 @@ struct ReleaseAttributes {
     timeout: Option<Duration>,
 }
 
-/// The lists have each release as `/NAME`.
+/// `built` and `migrated` have each release as `/NAME`.
 #[derive(Fields)]
 struct ReleaseFact {
     /// The operating system and its release.
@@ -70,7 +70,7 @@ struct ReleaseFact {
 /// The number of characters of a version in the name of its folder.
 const LONGEST_LABEL: usize = 24;
 const DEFAULT_TIMEOUT: Duration = Duration::from_secs(1800);
-/// The steps are tried once, but their attempts have the default delay of a `command`.
+/// Never used, since the steps are not retried. It is the default delay of a `command`.
 const DELAY: Duration = Duration::from_secs(5);
 
 #[derive(Debug)]
@@ -83,17 +83,16 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let folder = from.absolute_path("path", from.name)?;
     let attributes = ReleaseAttributes::read(from)?;
     if path::is_below(&folder, &attributes.source) {
-        return Err(from
-            .attribute_problem("source", "contains the releases")
-            .expected("expected a folder beside them"));
+        let problem = from.attribute_problem("source", "contains the releases");
+        return Err(problem.expected("expected a folder beside them"));
     }
     Ok(Arc::new(ReleaseResource { common: from.common(folder)?, attributes }))
 }
 
-/// Returns each path in the release, and then its target.
+/// Returns a flat list, in which each path in the release is followed by its target.
 fn read_links(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
     let mut links = Vec::new();
-    for (name, target) in given.value.as_map().into_iter().flatten() {
+    for (name, target) in given.value.as_map().ok_or_else(|| given.wrong_type("a mapping from paths to folders"))? {
         if name.split('/').any(|part| ["", ".", ".."].contains(&part)) {
             let problem = given.problem(&format!("has the path `{}`", name.escape_debug()));
             return Err(problem.expected("expected a path inside the release, such as `public/uploads`"));
@@ -114,8 +113,8 @@ pub fn find_release_path(facts: &Facts, folder: &str) -> Option<String> {
     let commit = checkout::read_commit(facts, source).unwrap_or_else(|| version.clone());
     let digest = digest::sha256(shell::join([source.as_str(), recipe, &commit, &system]).as_bytes());
 
-    // The way back from a branch is its previous commit, which was built under the branch's name. A new tag is built again,
-    // since a build may read it.
+    // A deploy that pins an earlier commit reuses the release which was built from it under the name of a branch. A new
+    // tag is built again, since the build may read the tag.
     if commit.eq_ignore_ascii_case(version)
         && let Some(name) = built.iter().find(|name| name.ends_with(&format!("-{digest:.8}")))
     {
@@ -212,24 +211,19 @@ impl ReleaseResource {
 
     /// The node needs only the folder. The other arguments let [`find_release_path`] name the release for other resources.
     fn request(&self) -> FactRequest {
-        let [build, migrate] =
-            [&self.attributes.build, &self.attributes.migrate].map(|code| code.as_deref().unwrap_or_default());
-        let recipe = [build, migrate, self.user()].into_iter().chain(self.attributes.links.iter().map(String::as_str));
-        let recipe = digest::sha256(shell::join(recipe).as_bytes());
-        FactRequest::typed::<ReleaseFact>(
-            KIND.name,
-            [self.name(), &self.attributes.source, &self.attributes.version, &format!("{recipe:.8}")],
-        )
+        let ReleaseAttributes { source, version, build, migrate, links, .. } = &self.attributes;
+        let [build, migrate] = [build, migrate].map(|code| code.as_deref().unwrap_or_default());
+        let recipe = shell::join([build, migrate, self.user()].into_iter().chain(links.iter().map(String::as_str)));
+        let recipe_digest = format!("{:.8}", digest::sha256(recipe.as_bytes()));
+        FactRequest::typed::<ReleaseFact>(KIND.name, [self.name(), source, version, &recipe_digest])
     }
 
     fn describe_migration(&self, release: &str, code: &str) -> ResourceChange {
         let limit = self.attributes.timeout.unwrap_or(DEFAULT_TIMEOUT).max(Duration::from_secs(1));
+        let (script, seconds) = (self.build_script(code), limit.as_secs().to_string());
         let mut change = ResourceChange {
             title: format!("migrate with {release}"),
-            action: OperationAction::call(
-                "migrate_release",
-                [release, self.user(), &self.build_script(code), &limit.as_secs().to_string()],
-            ),
+            action: OperationAction::call("migrate_release", [release, self.user(), &script, &seconds]),
             traits: ChangeTraits {
                 one_node_at_a_time: Some("migration"),
                 is_irreversible: !self.attributes.backward_compatible,
@@ -256,7 +250,7 @@ impl ReleaseResource {
         change
     }
 
-    /// Only the node has the files of both versions.
+    /// Skips the migration if `migration_paths` are unchanged. Only the node has the files of both versions to compare.
     fn build_migration_guard(&self, release: &str, code: &str) -> CommandGuard {
         let command = digest::sha256(code.as_bytes());
         let paths = self.attributes.migration_paths.iter().map(String::as_str);
@@ -278,6 +272,24 @@ impl ReleaseResource {
             has_code_of_data: true,
             attempts: OperationAttempts { timeout: self.attributes.timeout, retries: 0, delay: DELAY },
             ..ResourceChange::default()
+        }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn links_that_are_no_mapping_are_refused() {
+        let build_with = |links: &str| {
+            let yaml = format!("{{source: /srv/source, version: v1, links: {links}}}");
+            build_resource("release", "/srv/app", &PlainValue::from_yaml(&yaml).expect("yaml"), None, None)
+        };
+        build_with("{uploads: /srv/uploads}").expect("a mapping");
+        for links in ["[uploads, /srv/uploads]", "uploads"] {
+            let problem = build_with(links).expect_err(links);
+            assert!(problem.what.starts_with("release `/srv/app`: `links` is "), "{}", problem.what);
         }
     }
 }

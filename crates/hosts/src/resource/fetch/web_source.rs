@@ -13,19 +13,21 @@ enum DownloaderFact {
 
 /// Checks an address for HTTP in the attribute `name`.
 pub fn check_url(from: &ResourceAttributes<'_>, name: &str, url: String) -> Result<String, Problem> {
-    let rest = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://"));
-    let is_allowed = |c: char| c.is_ascii_graphic() && !['"', '\\', '\'', '<', '>'].contains(&c);
-    if rest.and_then(|rest| rest.split('/').next()).is_some_and(|server| server.contains('@')) {
+    let after_scheme = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
+    let server = after_scheme.split('/').next().unwrap_or_default();
+    if server.contains('@') {
         let expected =
             if name == "url" { "expected it in `headers`, which are secret" } else { "expected an address without it" };
         return Err(from.attribute_problem(name, "contains a login").expected(expected));
     }
-    match rest {
-        Some(rest) if !rest.starts_with('/') && !rest.is_empty() && rest.chars().all(is_allowed) => Ok(url),
-        _ => Err(from.attribute_problem(name, &format!("is `{}`", url.escape_debug())).expected(
-            "expected an address such as `https://example.com/app-1.2.tar.gz`, with special characters as %20",
-        )),
+
+    let is_allowed = |c: char| c.is_ascii_graphic() && !['"', '\\', '\'', '<', '>'].contains(&c);
+    if server.is_empty() || !after_scheme.chars().all(is_allowed) {
+        let expected =
+            "expected an address such as `https://example.com/app-1.2.tar.gz`, with special characters as %20";
+        return Err(from.attribute_problem(name, &format!("is `{}`", url.escape_debug())).expected(expected));
     }
+    Ok(url)
 }
 
 pub fn read_sha256(given: &GivenAttribute<'_>) -> Result<String, Problem> {
@@ -53,6 +55,13 @@ pub fn read_headers(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> 
         headers.push(format!("{name}: {value}"));
     }
     Ok(headers)
+}
+
+/// Runs the shell command `call`, with a private file that holds `secret` as its last argument. The secret cannot be in
+/// the script itself, since the script of an operation is part of the plan.
+pub fn call_with_secret_file(call: &str, secret: Option<&str>) -> OperationAction {
+    let Some(secret) = secret else { return OperationAction::script(format!("{call}\n")) };
+    OperationAction::script(format!("{call} \"$1\"\n")).with_upload(FileContent::Bytes(secret.as_bytes().into()), None)
 }
 
 pub fn request_downloader() -> FactRequest {

@@ -5,7 +5,7 @@ use super::file_access::DesiredAccess;
 use super::folder_content::PathList;
 use crate::resource::shared::access_paths::contains_access_path;
 use crate::resource::shared::*;
-use suil_base::core::shell;
+use suil_base::core::{plural::format_count, shell};
 
 /// The wanted access of everything below a folder.
 #[derive(Debug)]
@@ -18,7 +18,7 @@ struct AccessBelowFact {
     /// An account or a program that the node does not have yet. Then no paths are listed.
     missing: Option<String>,
     differing: PathList,
-    /// A line for each of these paths, which begins with its type and mode in hexadecimal.
+    /// One line for each differing path: its type and mode in hexadecimal, then its name, as in `81a4 ./a.conf`.
     modes: Option<String>,
 }
 
@@ -38,10 +38,8 @@ impl Fields for AccessBelowFact {
 
 impl AccessBelow {
     pub fn request(&self) -> FactRequest {
-        let mode = self.access.mode.map(path::format_mode);
-        let [owner, group, mode] =
-            [&self.access.owner, &self.access.group, &mode].map(|part| part.as_deref().unwrap_or("-"));
-        FactRequest::typed::<AccessBelowFact>("access_below", [self.folder.as_str(), owner, group, mode])
+        let [owner, group, mode] = self.access.list_given();
+        FactRequest::typed::<AccessBelowFact>("access_below", [self.folder.as_str(), &owner, &group, &mode])
     }
 
     pub fn compare(
@@ -63,21 +61,15 @@ impl AccessBelow {
             listed.after = Some(Vec::from_iter(values.into_iter().flatten()).join(" "));
         }
 
-        let paths = match count {
-            _ if fact.missing.is_some() => "everything".to_owned(),
-            1 => "1 path".to_owned(),
-            _ => format!("{count} paths"),
-        };
+        let paths = if fact.missing.is_some() { "everything".to_owned() } else { format_count(count, "path") };
         let script = format!("set_access_below {} {}\n", shell::quote(folder), self.access.format_given());
+        let limit = (count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned()));
         Ok(Some(ResourceChange {
             title: format!("set {} of {paths} in {folder}", format_attribute_names(&self.access.given())),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(script),
             // The node finds the paths, and saves their access.
-            undo: Undo {
-                limit: (count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned())),
-                ..Undo::needless()
-            },
+            undo: Undo { limit, ..Undo::needless() },
             judged_then: fact.missing.map(|name| ChangeNote::Advice(format!("`{name}` does not exist yet"))),
             guards_access: contains_access_path(folder),
             ..ResourceChange::default()
@@ -91,8 +83,8 @@ impl AccessBelow {
         let mut lines = fact.modes.as_ref()?.lines();
 
         let kept_bits = match lines.find_map(|line| u32::from_str_radix(line.strip_suffix(&ending)?, 16).ok())? {
-            found if found & FOLDER != 0 => 0o7777,
-            found if found & 0o111 != 0 => 0o777,
+            old_mode if old_mode & FOLDER != 0 => 0o7777,
+            old_mode if old_mode & 0o111 != 0 => 0o777,
             _ => 0o666,
         };
         Some(self.access.mode? & kept_bits)

@@ -48,7 +48,7 @@ struct AclAttributes {
 #[derive(Fields)]
 struct AclFact {
     tool: AclTool,
-    /// The number of the account; empty if it does not exist.
+    /// The uid or gid of the account; empty if the account does not exist.
     account: String,
     /// All entries of the path, with numbers for the accounts.
     entries: String,
@@ -72,7 +72,7 @@ impl AclFact {
 
 const LETTERS: [(char, u32); 3] = [('r', 4), ('w', 2), ('x', 1)];
 
-/// Its name is `PATH: user:NAME`, or `PATH: default:group:NAME` and so on.
+/// The name of the resource is `PATH: user:NAME`, `PATH: default:group:NAME`, and so on.
 #[derive(Debug)]
 struct AclResource {
     common: CommonAttributes,
@@ -82,7 +82,7 @@ struct AclResource {
     /// `user` or `group`.
     tag: &'static str,
     account: String,
-    /// `None`: absent.
+    /// `None` if the entry is to be removed.
     rights: Option<u32>,
 }
 
@@ -140,7 +140,7 @@ impl Resource for AclResource {
 
     fn list_dependencies(&self) -> Vec<ResourceId> {
         let all = [(self.tag, &self.account), ("file", &self.path), ("directory", &self.path)];
-        all.into_iter().filter(|_| self.rights.is_some()).map(|(kind, name)| ResourceId::new(kind, name)).collect()
+        if self.rights.is_some() { all.map(|(kind, name)| ResourceId::new(kind, name)).into() } else { Vec::new() }
     }
 
     fn uses_path(&self, folder: &str) -> bool {
@@ -148,30 +148,31 @@ impl Resource for AclResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found: PathState = facts.require(self, &self.request_path())?;
-        path::reject_stray_link(self, &found)?;
+        let state: PathState = facts.require(self, &self.request_path())?;
+        path::reject_stray_link(self, &state)?;
         let mut fact: AclFact = facts.require(self, &self.request())?;
-        if found.is_missing() {
+        if state.is_missing() {
             fact.entries.clear();
         }
 
-        let is_read = found.is_missing() || fact.tool == AclTool::Installed;
+        let are_entries_known = state.is_missing() || fact.tool == AclTool::Installed;
         let number = non_empty(&fact.account);
         let before = number.and_then(|number| fact.find_rights(&format!("{}{}:{number}:", self.list, self.tag)));
-        let wider_mask = self.find_wider_mask(&found, &fact);
-        if before == self.rights && wider_mask.is_none() && is_read && !(force && self.rights.is_some()) {
+        let wider_mask = self.find_wider_mask(&state, &fact);
+        let is_in_place = are_entries_known && before == self.rights && wider_mask.is_none();
+        if is_in_place && !(force && self.rights.is_some()) {
             return Ok(Vec::new());
         }
 
-        let note = self.check_target(found.follow_links().0, number.is_some(), wider_mask.is_some(), effects)?;
-        let mut diff =
-            ResourceDiff::of("rights", before.map(format_rights).as_deref(), self.rights.map(format_rights).as_deref());
+        let note = self.check_target(state.follow_links().0, number.is_some(), wider_mask.is_some(), effects)?;
+        let [old_rights, new_rights] = [before, self.rights].map(|rights| rights.map(format_rights));
+        let mut diff = ResourceDiff::of("rights", old_rights.as_deref(), new_rights.as_deref());
         if let Some((old, new)) = wider_mask {
             diff.add("mask", Some(&format_rights(old)), Some(&format_rights(new)));
         }
-        let (verb, word) = match (self.rights, before) {
+        let (verb, title) = match (self.rights, before) {
             (None, _) => (OperationVerb::Remove, "remove"),
-            (_, None) if is_read => (OperationVerb::Create, "set"),
+            (_, None) if are_entries_known => (OperationVerb::Create, "set"),
             _ => (OperationVerb::Change, "set"),
         };
 
@@ -184,12 +185,12 @@ impl Resource for AclResource {
         let is_first_default = self.is_default() && verb == OperationVerb::Create && !fact.entries.contains(self.list);
         Ok(vec![ResourceChange {
             verb,
-            title: format!("{word} the ACL {}", self.name()),
+            title: format!("{title} the ACL {}", self.name()),
             diff,
             action,
             made_parts: is_first_default.then(|| self.to_default_entry()).into_iter().collect(),
             judged_then: note.map(ChangeNote::Precondition),
-            guards_access: found.is_access_path(&self.path),
+            guards_access: state.is_access_path(&self.path),
             undo: Undo::saves([NodeState::Value("acl", self.path.clone())]),
             ..ResourceChange::default()
         }])
@@ -220,15 +221,16 @@ impl AclResource {
         !self.list.is_empty()
     }
 
-    /// The present and the needed mask, if the rights exceed it. It limits all entries, and is the rights of the group in the mode.
-    fn find_wider_mask(&self, found: &PathState, fact: &AclFact) -> Option<(u32, u32)> {
+    /// Returns the current and the needed mask, if the wanted rights exceed the current one. The mask limits all
+    /// entries of an ACL, and appears as the rights of the group in the mode.
+    fn find_wider_mask(&self, state: &PathState, fact: &AclFact) -> Option<(u32, u32)> {
         let mask =
-            if self.is_default() { fact.find_rights("default:mask::")? } else { found.follow_links().1.mode? >> 3 & 7 };
+            if self.is_default() { fact.find_rights("default:mask::")? } else { state.follow_links().1.mode? >> 3 & 7 };
         let needed = mask | self.rights?;
         (needed != mask).then_some((mask, needed))
     }
 
-    /// True if the mask, or the whole default list, is only there for the entries.
+    /// True if suil may also remove or narrow the mask, or the whole default ACL, once no entry needs it.
     fn may_tidy(&self, facts: &Facts, effects: &PlannedEffects) -> bool {
         if self.is_default() {
             NodeMemory::read(facts).managed.is_made(&self.to_default_entry())
@@ -246,15 +248,13 @@ impl AclResource {
         OperationAction::call("acl_set", [self.path.as_str(), self.list, self.tag, &self.account, &rights.to_string()])
     }
 
-    /// The entry in the node's list which says that the folder had no default ACL before.
+    /// The id by which the node remembers that the folder had no default ACL before suil added one.
     fn to_default_entry(&self) -> ResourceId {
         ResourceId::new("default_acl", &self.path)
     }
 
-    /// Returns a note if the path or the account must come with an earlier operation.
-    ///
-    /// # Errors
-    /// They do not, or the path cannot have the entry.
+    /// Checks that the path can have the entry, and that the path and the account exist. Returns a note if an earlier
+    /// operation has to create one of them.
     fn check_target(
         &self,
         kind: &PathType,
@@ -266,9 +266,8 @@ impl AclResource {
             return Ok(None);
         }
 
-        let fits =
-            matches!(kind, PathType::Missing | PathType::Directory) || *kind == PathType::File && !self.is_default();
-        if !fits {
+        let is_allowed_file = *kind == PathType::File && !self.is_default();
+        if !is_allowed_file && !matches!(kind, PathType::Missing | PathType::Directory) {
             let wanted = if self.is_default() { "a directory" } else { "a file or a directory" };
             return Err(self.problem(&format!("the path is {}", kind.noun())).expected(format!("expected {wanted}")));
         }
@@ -279,19 +278,19 @@ impl AclResource {
                 .help("give the group these rights in `mode` of the file or directory"));
         }
 
-        let name = self.account.clone();
-        let brings_account = effects.has(&if self.tag == "user" { Effect::User(name) } else { Effect::Group(name) });
-        let lacking = [
-            (*kind == PathType::Missing)
-                .then(|| (&self.path, effects.list_filled().any(|folder| self.uses_path(folder)))),
-            (!has_account).then_some((&self.account, brings_account)),
-        ];
-        let mut note = None;
-        for (name, comes) in lacking.into_iter().flatten() {
-            if !comes && !effects.any_package() {
+        let expect_earlier = |name: &str, is_planned: bool| {
+            if !is_planned && !effects.any_package() {
                 return Err(self.problem(&format!("`{name}` does not exist")).help("declare it before this resource"));
             }
-            note = Some(format!("`{name}` must come with an earlier operation"));
+            Ok(format!("`{name}` must come with an earlier operation"))
+        };
+        let mut note = None;
+        if *kind == PathType::Missing {
+            note = Some(expect_earlier(&self.path, effects.list_filled().any(|folder| self.uses_path(folder)))?);
+        }
+        if !has_account {
+            let to_effect = if self.tag == "user" { Effect::User } else { Effect::Group };
+            note = Some(expect_earlier(&self.account, effects.has(&to_effect(self.account.clone())))?);
         }
         Ok(note)
     }

@@ -1,13 +1,12 @@
-//! `block`: a marked block of lines in a file that others own too.
+//! `block`: several lines between two marker comments, in a file that others edit as well.
 
 use super::edit_attributes::{CommentSign, EditOptions, InsertAt};
 use super::file_edit::{
-    ContentRewrite, FileEdit, build_line, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
+    ContentRewrite, build_edit, choose_line_end, declare_edit_kind, join_lines, split_lines, trim_line_end,
 };
-use crate::impl_declared;
 use crate::resource::shared::*;
-use std::borrow::Cow;
-use suil_base::core::shell;
+use std::ops::Range;
+use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = declare_edit_kind(
     "block",
@@ -35,9 +34,8 @@ struct BlockAttributes {
 }
 
 #[derive(Debug)]
-pub(super) struct BlockResource {
-    common: CommonAttributes,
-    pub(super) edit: FileEdit,
+struct BlockEdit {
+    path: String,
     attributes: BlockAttributes,
     /// The two marker comments.
     begin: String,
@@ -47,7 +45,7 @@ pub(super) struct BlockResource {
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let attributes = BlockAttributes::read(from)?;
-    let edit = FileEdit::new(from, &attributes.options)?;
+    let path = from.absolute_path("path", from.name)?;
     let content = match (&from.content, &attributes.content) {
         (Some(FileContent::Bytes(bytes)), _) => bytes.to_vec(),
         (Some(_), _) => {
@@ -62,110 +60,84 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
     let (comment, marker) = (attributes.comment.as_str(), attributes.marker.as_deref().unwrap_or("suil"));
     let (begin, end) = (format!("{comment} BEGIN {marker}"), format!("{comment} END {marker}"));
-    let (lines, _) = split_lines(&content);
+    let lines = split_lines(&content);
     if !find_lines(&lines, &begin).is_empty() || !find_lines(&lines, &end).is_empty() {
         return Err(from.problem("its content contains its own marker").expected("expected another `marker`"));
     }
 
-    let common = from.common(format!("{}: {marker}", edit.path))?;
-    Ok(Arc::new(BlockResource { common, edit, attributes, begin, end, content }))
+    let (common, options) = (from.common(format!("{path}: {marker}"))?, attributes.options.clone());
+    build_edit(common, path.clone(), options, BlockEdit { path, attributes, begin, end, content })
 }
 
 /// The positions of the lines that are equal to `text`.
-fn find_lines(lines: &[Cow<'_, [u8]>], text: &str) -> Vec<usize> {
-    let matches = lines.iter().enumerate().filter(|(_, line)| trim_line_end(line) == text.as_bytes());
-    matches.map(|(position, _)| position).collect()
+fn find_lines(lines: &[&[u8]], text: &str) -> Vec<usize> {
+    (0..lines.len()).filter(|position| trim_line_end(lines[*position]) == text.as_bytes()).collect()
 }
 
-impl_declared!(BlockResource, KIND.name);
+impl BlockEdit {
+    /// The wanted lines between the markers, without their line ends.
+    fn list_inner_lines(&self) -> impl Iterator<Item = &[u8]> {
+        split_lines(&self.content).into_iter().map(trim_line_end)
+    }
 
-impl Resource for BlockResource {
-    edit_methods!();
-
-    fn wanted(&self) -> PlainValue {
-        let mut wanted =
-            PlainValue::from_texts([("path", &*self.edit.path), ("ensure", self.attributes.ensure.word())]);
-        if self.present() {
-            wanted.set("sha256", suil_base::core::digest::sha256(&self.content));
+    /// The lines of the file that the block replaces, with their markers. For a new block, the range is empty.
+    fn find_place(&self, lines: &[&[u8]]) -> Result<Range<usize>, String> {
+        let BlockEdit { path, begin, end, .. } = self;
+        let new_position = if self.attributes.at == InsertAt::Start { 0 } else { lines.len() };
+        match (find_lines(lines, begin).as_slice(), find_lines(lines, end).as_slice()) {
+            ([first], [last]) if first < last => Ok(*first..last + 1),
+            ([], []) => Ok(self.find_ansible_block(lines).unwrap_or(new_position..new_position)),
+            _ => Err(format!("`{path}` does not contain exactly one `{begin}` followed by one `{end}`")),
         }
-        wanted
     }
 
-    fn texts(&self) -> Vec<(String, String)> {
-        let text = super::file::decode_text(&self.content).filter(|_| self.present());
-        text.map(|text| (self.name().to_owned(), text)).into_iter().collect()
-    }
-
-    fn hashed_contents(&self) -> Vec<&[u8]> {
-        vec![&self.content]
-    }
-}
-
-impl BlockResource {
-    /// The lines of the block with its markers, without their ends. An absent block has none.
-    fn list_lines(&self) -> Vec<&[u8]> {
-        if !self.present() {
-            return Vec::new();
-        }
-        let inside = self.content.split_inclusive(|byte| *byte == b'\n').map(trim_line_end);
-        [self.begin.as_bytes()].into_iter().chain(inside).chain([self.end.as_bytes()]).collect()
-    }
-
-    /// The first and the last line of the block that Ansible has written for the same purpose: more than half of its lines are
-    /// wanted, or its markers end with the marker of this block.
-    fn find_ansible_twin(&self, lines: &[Cow<'_, [u8]>]) -> Option<(usize, usize)> {
-        let lines: Vec<Cow<str>> = lines.iter().map(|line| String::from_utf8_lossy(trim_line_end(line))).collect();
+    /// Finds a block that Ansible has written for the same purpose: more than half of its lines are wanted, or its
+    /// markers end with the name of this block.
+    fn find_ansible_block(&self, lines: &[&[u8]]) -> Option<Range<usize>> {
+        let lines = Vec::from_iter(lines.iter().map(|line| String::from_utf8_lossy(trim_line_end(line))));
         let content = String::from_utf8_lossy(&self.content);
         let marker = self.begin.split_once(" BEGIN ").map(|(_, marker)| format!(" {marker}"))?;
 
         let is_begin = |line: &str| line.contains("BEGIN") && line.to_ascii_lowercase().contains("ansible");
-        lines.iter().enumerate().filter(|(_, line)| is_begin(line)).find_map(|(from, begin)| {
+        lines.iter().enumerate().filter(|(_, line)| is_begin(line)).find_map(|(first, begin)| {
             let end = begin.replacen("BEGIN", "END", 1);
-            let to = from + lines.iter().skip(from).position(|line| *line == end)?;
-            let inside = lines.get(from + 1..to)?.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+            let last = first + lines.iter().skip(first).position(|line| *line == end)?;
+            let inside = lines.get(first + 1..last)?.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
             let wanted = inside.clone().filter(|line| content.lines().any(|wanted| wanted.trim() == *line)).count();
-            (2 * wanted > inside.count() || begin.ends_with(&marker)).then_some((from, to))
+            (2 * wanted > inside.count() || begin.ends_with(&marker)).then_some(first..last + 1)
         })
     }
 }
 
-impl ContentRewrite for BlockResource {
+impl ContentRewrite for BlockEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
-        let (lines, line_end) = split_lines(before);
-        let (mut begins, mut ends) = (find_lines(&lines, &self.begin), find_lines(&lines, &self.end));
-        if begins.is_empty()
-            && ends.is_empty()
-            && let Some((from, to)) = self.find_ansible_twin(&lines)
-        {
-            (begins, ends) = (vec![from], vec![to]);
+        let mut lines = split_lines(before);
+        let (place, line_end) = (self.find_place(&lines)?, choose_line_end(&lines));
+
+        let block = [self.begin.as_bytes()].into_iter().chain(self.list_inner_lines()).chain([self.end.as_bytes()]);
+        let wanted = if self.present() { block.collect() } else { Vec::new() };
+        if lines[place.clone()].iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {
+            return Ok(before.to_vec());
         }
 
-        let wanted = self.list_lines();
-        let (head, tail) = match (begins.as_slice(), ends.as_slice()) {
-            ([from], [to]) if from < to => {
-                let block = lines.get(*from..=*to).unwrap_or_default();
-                if block.iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {
-                    return Ok(before.to_vec());
-                }
-                (lines.get(..*from), lines.get(to + 1..))
-            }
-            ([], []) if !self.present() => return Ok(before.to_vec()),
-            ([], []) if self.attributes.at == InsertAt::Start => (None, Some(lines.as_slice())),
-            ([], []) => (Some(lines.as_slice()), None),
-            _ => {
-                let (path, begin, end) = (&self.edit.path, &self.begin, &self.end);
-                return Err(format!("`{path}` does not contain exactly one `{begin}` followed by one `{end}`"));
-            }
-        };
-
-        let wanted: Vec<_> = wanted.into_iter().map(|line| build_line(line, line_end)).collect();
-        let [head, tail] = [head, tail].map(Option::unwrap_or_default);
-        Ok(join_lines(head.iter().chain(&wanted).chain(tail), line_end))
+        let new_lines = Vec::from_iter(wanted.into_iter().map(|line| [line, line_end].concat()));
+        lines.splice(place, new_lines.iter().map(Vec::as_slice));
+        Ok(join_lines(lines, line_end))
     }
 
-    fn title(&self) -> String {
-        let path = &self.edit.path;
+    fn title(&self, path: &str) -> String {
         if self.present() { format!("set a block in {path}") } else { format!("remove a block from {path}") }
+    }
+
+    fn add_wanted(&self, wanted: &mut PlainValue) {
+        wanted.set("ensure", self.attributes.ensure.word());
+        if self.present() {
+            wanted.set("sha256", digest::sha256(&self.content));
+        }
+    }
+
+    fn hashed_content(&self) -> Option<&[u8]> {
+        Some(&self.content)
     }
 
     fn present(&self) -> bool {
@@ -181,11 +153,9 @@ impl ContentRewrite for BlockResource {
         (!self.present()).then(|| ("begins with", self.begin.clone())).into_iter().collect()
     }
 
-    fn deferred(&self) -> String {
-        let inside: Vec<_> =
-            split_lines(&self.content).0.iter().map(|line| build_line(trim_line_end(line), b"\n")).collect();
-        let content = String::from_utf8_lossy(&join_lines(&inside, b"\n")).into_owned();
+    fn to_shell_command(&self, path: &str) -> String {
+        let content: String = self.list_inner_lines().map(|line| String::from_utf8_lossy(line) + "\n").collect();
         let (ensure, at) = (self.attributes.ensure.word(), self.attributes.at.word());
-        format!("with_block {{path}} {}", shell::join([self.begin.as_str(), &self.end, &content, ensure, at]))
+        format!("with_block {path} {}", shell::join([self.begin.as_str(), &self.end, &content, ensure, at]))
     }
 }

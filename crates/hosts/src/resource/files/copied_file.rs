@@ -1,8 +1,9 @@
 //! A `file` whose `source` is another file of the node.
 
 use super::file::FileResource;
+use super::shared_content::request_digest;
 use crate::impl_declared;
-use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
+use crate::resource::shared::path::{self, PathState, PathType};
 use crate::resource::shared::*;
 use std::path::PathBuf;
 use suil_base::core::shell;
@@ -14,21 +15,16 @@ struct CopiedFile {
     source: String,
 }
 
-/// Builds the resource. `file` has everything except the content.
-///
-/// # Errors
-/// The source is not a valid path.
+/// Builds the resource from `file`, which has everything except the content.
 pub fn build(from: &ResourceAttributes<'_>, source: &str, file: FileResource) -> BuiltResource {
     let source = from.absolute_path("`source`", source)?;
     if source == file.path {
-        return Err(from
-            .attribute_problem("source", "is the path itself")
-            .expected("expected another file of the node"));
+        let problem = from.attribute_problem("source", "is the path itself");
+        return Err(problem.expected("expected another file of the node"));
     }
     if file.is_json {
-        return Err(from
-            .attribute_problem("compare", "is `json`, but `source` is a file of the node")
-            .expected("expected a file of the module"));
+        let problem = from.attribute_problem("compare", "is `json`, but `source` is a file of the node");
+        return Err(problem.expected("expected a file of the module"));
     }
     Ok(Arc::new(CopiedFile { file, source }))
 }
@@ -37,7 +33,7 @@ impl_declared!(CopiedFile, "file", file.common);
 
 impl Resource for CopiedFile {
     fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request(), path::request_parent(&self.file.path), self.source_request()]
+        vec![request_digest(&self.file.path), path::request_parent(&self.file.path), request_digest(&self.source)]
     }
 
     fn wanted(&self) -> PlainValue {
@@ -46,26 +42,27 @@ impl Resource for CopiedFile {
         wanted
     }
 
+    fn wanted_path(&self) -> WantedPath {
+        self.file.wanted_path()
+    }
+
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found: PathState = facts.require(self, &self.request())?;
-        let source: PathState = facts.require(self, &self.source_request())?;
-        if self.file.keep && !found.is_missing() {
+        let state: PathState = facts.require(self, &request_digest(&self.file.path))?;
+        let source: PathState = facts.require(self, &request_digest(&self.source))?;
+        if self.file.keep && !state.is_missing() {
             return Ok(Vec::new());
         }
 
-        let comes = self.comes_earlier(&source, effects);
-        match source.follow_links().0 {
-            _ if comes => {}
-            PathType::File if source.sha256.is_some() => {}
+        let sha256 = match source.follow_links().0 {
+            _ if self.is_source_written_earlier(&source, effects) => None,
+            PathType::File if source.sha256.is_some() => source.sha256.as_deref(),
             PathType::File => return Err(path::unknown_state_problem(self, &format!("cannot read {}", self.source))),
             other => return Err(self.source_problem(other)),
-        }
+        };
 
-        let sha256 = source.sha256.filter(|_| !comes);
-        let mut changes =
-            self.with_content(source.size, sha256.clone()).compare_found(&found, facts, effects, force)?;
+        let mut changes = self.with_content(source.size, sha256).compare_found(&state, facts, effects, force)?;
         for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
-            self.copy_on_node(change, sha256.as_deref());
+            self.copy_on_node(change, sha256);
         }
         Ok(changes)
     }
@@ -79,8 +76,8 @@ impl Resource for CopiedFile {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let source: PathState = facts.read(&self.source_request()).unwrap_or_default();
-        self.with_content(source.size, source.sha256).simulate(facts);
+        let source: PathState = facts.read(&request_digest(&self.source)).unwrap_or_default();
+        self.with_content(source.size, source.sha256.as_deref()).simulate(facts);
     }
 }
 
@@ -90,26 +87,18 @@ pub fn has_source_on_node(resource: &dyn Resource) -> bool {
 }
 
 impl CopiedFile {
-    fn request(&self) -> FactRequest {
-        path::request_path(&self.file.path, ContentDetail::Digest(""))
-    }
-
-    fn source_request(&self) -> FactRequest {
-        path::request_path(&self.source, ContentDetail::Digest(""))
-    }
-
     /// True if an earlier operation writes the source, so that its content is not known yet.
-    fn comes_earlier(&self, source: &PathState, effects: &PlannedEffects) -> bool {
+    fn is_source_written_earlier(&self, source: &PathState, effects: &PlannedEffects) -> bool {
         let brings = |effect: &Effect| matches!(effect, Effect::Path(made) if path::is_below(&self.source, made));
         effects.brought.iter().any(brings) || (source.is_missing() && effects.any_package())
     }
 
     /// The file with the content of the source. It is never uploaded: the node copies it.
-    fn with_content(&self, size: u64, sha256: Option<String>) -> FileResource {
-        let sha256 = sha256.unwrap_or_default();
+    fn with_content(&self, size: u64, sha256: Option<&str>) -> FileResource {
+        let sha256 = sha256.unwrap_or_default().to_owned();
         let content = FileContent::File { path: PathBuf::from(&self.source), size, sha256: sha256.clone() };
-        let write_words = format!("copy {} to", self.source);
-        FileResource { content: Some(content), sha256: Some(sha256), write_words, ..self.file.clone() }
+        let write_verb = format!("copy {} to", self.source);
+        FileResource { content: Some(content), sha256: Some(sha256), write_verb, ..self.file.clone() }
     }
 
     /// Replaces the upload of a change by a copy of the source. Without a digest, any content is copied.
@@ -126,16 +115,14 @@ impl CopiedFile {
         change.action.surround(&format!("stage_copy {arguments}\nset -- \"$staged\"\n"), "");
     }
 
-    fn source_problem(&self, found: &PathType) -> Problem {
-        let what = match found {
-            PathType::Missing => "does not exist on the node".to_owned(),
-            other => format!("is {}", other.noun()),
-        };
-        let problem = self.problem(&format!("its source `{}` {what}", self.source)).expected("expected a file");
-        match found {
-            PathType::Missing => problem.help("declare the resource that makes it before this one"),
-            PathType::Directory => problem.help("to copy a folder, use a `command` with `cp -a` and `creates`"),
-            _ => problem,
+    fn source_problem(&self, kind: &PathType) -> Problem {
+        let problem = |what| self.problem(&format!("its source `{}` {what}", self.source)).expected("expected a file");
+        let wrong_type = problem(format!("is {}", kind.noun()));
+        match kind {
+            PathType::Missing => problem("does not exist on the node".to_owned())
+                .help("declare the resource that makes it before this one"),
+            PathType::Directory => wrong_type.help("to copy a folder, use a `command` with `cp -a` and `creates`"),
+            _ => wrong_type,
         }
     }
 }

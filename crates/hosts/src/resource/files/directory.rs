@@ -9,7 +9,7 @@ use crate::impl_declared;
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::shared::*;
-use crate::resource::storage::mounts_below;
+use crate::resource::storage::mounts_below::{reject_mounts, request_inner_mounts, request_mounts};
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -55,17 +55,18 @@ const DEFAULT_MODE: u32 = 0o755;
 const ENTRIES_FACT: &str = "folder_entries";
 
 #[derive(Debug)]
-pub(super) struct DirectoryResource {
+struct DirectoryResource {
     common: CommonAttributes,
+    /// The owner, group and mode.
     access: DesiredAccess,
     /// The access of a folder that does not exist yet.
     initial_access: DesiredAccess,
-    /// True if missing parent folders get that access too.
+    /// True if missing parent folders get `initial_access` too.
     shares_access: bool,
     present: bool,
     /// True if `absent` removes the folder with its content, and not only an empty folder.
     purge: bool,
-    pub below: Option<AccessBelow>,
+    below: Option<AccessBelow>,
     only: Option<ExclusiveFolder>,
 }
 
@@ -116,7 +117,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }))
 }
 
-/// The meaning of a `file` with `or_directory` on a node where its path is a folder. A top-level folder is never removed.
+/// Builds the directory that stands in for a `file` with `or_directory` on a node where the path is a folder. Returns
+/// `None` for the removal of a top-level folder, which suil never does.
 pub(super) fn build_instead_of_file(file: &FileResource) -> Option<Arc<dyn Resource>> {
     if !file.present && is_top_level(&file.path) {
         return None;
@@ -143,12 +145,13 @@ impl_declared!(DirectoryResource, KIND.name);
 
 impl Resource for DirectoryResource {
     fn requests(&self) -> Vec<FactRequest> {
-        let below = self.below.iter().map(AccessBelow::request);
-        let only = self.only.iter().flat_map(|only| [only.request(), mounts_below::request_inner_mounts(self.name())]);
-        let mounts = (!self.present).then(|| mounts_below::request_mounts(self.name()));
-        let entries = self.purge.then(|| self.request_entries());
-        let parents = self.request_parents().map(|(_, request)| request);
-        std::iter::once(self.request()).chain(below).chain(only).chain(mounts).chain(entries).chain(parents).collect()
+        let mut requests = vec![self.request()];
+        requests.extend(self.below.iter().map(AccessBelow::request));
+        requests.extend(self.only.iter().flat_map(|only| [only.request(), request_inner_mounts(self.name())]));
+        requests.extend((!self.present).then(|| request_mounts(self.name())));
+        requests.extend(self.purge.then(|| self.request_entries()));
+        requests.extend(self.request_parents().map(|(_, request)| request));
+        requests
     }
 
     fn wanted(&self) -> PlainValue {
@@ -163,29 +166,37 @@ impl Resource for DirectoryResource {
         wanted
     }
 
-    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let mut found: PathState = facts.require(self, &self.request())?;
+    fn wanted_path(&self) -> WantedPath {
         if !self.present {
-            return self.remove(&found, facts, effects);
+            return WantedPath::default();
+        }
+        WantedPath { is_recursive: self.below.is_some(), ..self.access.to_wanted_path() }
+    }
+
+    fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        let mut state: PathState = facts.require(self, &self.request())?;
+        if !self.present {
+            return self.remove(&state, facts, effects);
         }
 
-        path::reject_stray_link(self, &found)?;
-        if found.is_type_guessed && found.kind == PathType::File {
-            found.kind = PathType::Missing;
+        path::reject_stray_link(self, &state)?;
+        if state.is_type_guessed && state.kind == PathType::File {
+            state.kind = PathType::Missing;
         }
-        match found.follow_links().0 {
+        match state.follow_links().0 {
             // A broken symlink is in the way.
-            PathType::Missing if found.kind == PathType::Missing => self.create(&found, facts, effects),
-            PathType::Directory => self.update(&found, facts, effects, force),
-            other => Err(path::wrong_type_problem(self, &found.kind, other)),
+            PathType::Missing if state.kind == PathType::Missing => self.create(&state, facts, effects),
+            PathType::Directory => self.update(&state, facts, effects, force),
+            other => Err(path::wrong_type_problem(self, &state.kind, other)),
         }
     }
 
     fn tools(&self) -> Vec<&'static str> {
-        match (self.purge || self.below.is_some() || self.only.is_some(), self.present) {
-            (true, _) => vec!["awk", "find"],
-            (false, false) => vec!["awk"],
-            (false, true) => Vec::new(),
+        let reads_content = self.purge || self.below.is_some() || self.only.is_some();
+        match self.present {
+            _ if reads_content => vec!["awk", "find"],
+            true => Vec::new(),
+            false => vec!["awk"],
         }
     }
 
@@ -205,7 +216,7 @@ impl Resource for DirectoryResource {
         for folder in self.parent_folders() {
             path::simulate_known_state(facts, folder, |state| {
                 if state.is_missing() {
-                    // This holds for a broken symlink, too.
+                    // A broken symlink is treated as missing, too.
                     state.kind = PathType::Missing;
                     DesiredAccess::of_new_path(DEFAULT_MODE).simulate(state, PathType::Directory);
                 }
@@ -215,7 +226,7 @@ impl Resource for DirectoryResource {
     }
 }
 
-/// For a directory: the folder that may contain only the paths of some resources.
+/// For a directory with `only`, returns the paths that it may contain.
 pub fn find_exclusive_folder(resource: &dyn Resource) -> Option<&ExclusiveFolder> {
     resource.downcast::<DirectoryResource>()?.only.as_ref()
 }
@@ -236,17 +247,17 @@ impl DirectoryResource {
         path::request_path(&self.common.name, ContentDetail::Nothing)
     }
 
-    fn create(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
+    fn create(&self, state: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let missing_parents = self.find_missing_parents(facts, effects);
         let mut changes = self.make_parents(&missing_parents);
 
-        let access = self.initial_access.script_arguments(found, None);
+        let access = self.initial_access.script_arguments(state, None);
         changes.push(ResourceChange {
-            title: format!("make directory {}{}", self.name(), found.format_through(self.name())),
+            title: format!("make directory {}{}", self.name(), state.format_through(self.name())),
             action: ActionCode::MakeDirectory { path: self.name().to_owned(), access }.into(),
             made_parents: missing_parents.iter().map(|(folder, _)| ResourceId::new(KIND.name, folder)).collect(),
-            guards_access: found.is_access_path(self.name()),
-            ..begin_creation(self.name(), self.initial_access.new_attributes(found))
+            guards_access: state.is_access_path(self.name()),
+            ..begin_creation(self.name(), self.initial_access.new_attributes(state))
         });
 
         // An earlier operation may bring the folder with a content.
@@ -262,10 +273,10 @@ impl DirectoryResource {
         Ok(changes)
     }
 
-    fn update(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects, force: bool) -> ChangeResult {
+    fn update(&self, state: &PathState, facts: &Facts, effects: &PlannedEffects, force: bool) -> ChangeResult {
         let mut changes = Vec::new();
-        if force || !self.access.differs(found).is_empty() {
-            let change = self.access.build_change(self.name(), self.name(), found);
+        if force || !self.access.differs(state).is_empty() {
+            let change = self.access.build_change(self.name(), self.name(), state);
             changes.push(ResourceChange { brings: vec![Effect::Path(self.name().to_owned())], ..change });
         }
 
@@ -278,7 +289,8 @@ impl DirectoryResource {
         Ok(changes)
     }
 
-    /// The parent folders from the top down. suil never removes a top-level folder, so it needs to know only whether to set its access.
+    /// The requests for the parent folders, from the top down. A top-level folder is left out unless it gets the access
+    /// of this folder, since suil never removes one.
     fn request_parents(&self) -> impl Iterator<Item = (&str, FactRequest)> {
         let is_needed = |folder: &&str| self.present && (self.shares_access || !is_top_level(folder));
         let folders = self.parent_folders().into_iter().rev().filter(is_needed);
@@ -287,28 +299,29 @@ impl DirectoryResource {
 
     fn find_missing_parents(&self, facts: &Facts, effects: &PlannedEffects) -> Vec<(&str, PathState)> {
         let states = self.request_parents().filter_map(|(folder, request)| Some((folder, facts.read(&request).ok()?)));
-        let is_missing = |(folder, found): &(&str, PathState)| {
-            found.kind == PathType::Missing && !effects.has(&Effect::Path((*folder).to_owned()))
+        let is_missing = |(folder, state): &(&str, PathState)| {
+            state.kind == PathType::Missing && !effects.has(&Effect::Path((*folder).to_owned()))
         };
         states.filter(is_missing).collect()
     }
 
-    /// The changes for the missing parents that get the access of this folder. In its owner's home, they get at least the owner.
+    /// The changes that create missing parents with the access of this folder. Without `parents`, only folders in the
+    /// home of the owner are created this way, and they keep the default mode.
     fn make_parents(&self, missing: &[(&str, PathState)]) -> Vec<ResourceChange> {
         let home = self.access.owner.as_ref().map(|owner| format!("/home/{owner}/"));
         let is_shared = |folder: &str| self.shares_access || home.as_ref().is_some_and(|home| folder.starts_with(home));
 
         let mode = self.initial_access.mode.filter(|_| self.shares_access);
         let parent_access = DesiredAccess { mode, ..self.initial_access.clone() };
-        let make = |(folder, found): &(&str, PathState)| {
-            let (quoted, access) = (shell::quote(folder), parent_access.script_arguments(found, None));
+        let make = |(folder, state): &(&str, PathState)| {
+            let (quoted, access) = (shell::quote(folder), parent_access.script_arguments(state, None));
             ResourceChange {
                 title: format!("make directory {folder}"),
                 action: OperationAction::script(format!("make_directory {quoted} {access}\n")),
                 // A package or a new account may bring the folder first.
                 guard: Some(CommandGuard::only_if(&format!("[ ! -e {quoted} ]"), "the folder exists")),
                 made_parents: vec![ResourceId::new(KIND.name, folder)],
-                ..begin_creation(folder, parent_access.new_attributes(found))
+                ..begin_creation(folder, parent_access.new_attributes(state))
             }
         };
         missing.iter().filter(|(folder, _)| is_shared(folder)).map(make).collect()
@@ -323,16 +336,16 @@ impl DirectoryResource {
         path::list_folders_above(self.name()).filter(|folder| *folder != "/").collect()
     }
 
-    fn remove(&self, found: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
+    fn remove(&self, state: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let command = if self.purge { path::RemovalCommand::WholeFolder } else { path::RemovalCommand::EmptyFolder };
-        match found.kind {
+        match state.kind {
             PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
-            PathType::Directory => mounts_below::reject_mounts(self, facts, effects)?,
-            ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+            PathType::Directory => reject_mounts(self, facts, effects)?,
+            ref other => return Err(path::wrong_type_problem(self, &state.kind, other)),
         }
 
-        let mut change = path::build_removal(self.name(), found, command);
-        change.title = format!("remove directory {}{}", self.name(), found.format_through(self.name()));
+        let mut change = path::build_removal(self.name(), state, command);
+        change.title = format!("remove directory {}{}", self.name(), state.format_through(self.name()));
         if self.purge {
             change.title.push_str(" and all that is in it");
             let entries: PathList = facts.require(self, &self.request_entries())?;

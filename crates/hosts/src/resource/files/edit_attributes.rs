@@ -1,17 +1,17 @@
-//! The attributes that the kinds which edit a file share.
+//! The attributes that `line`, `block`, `setting` and `replace` have in common.
 
 use crate::resource::shared::{AttributeValue, Attributes, Choice, GivenAttribute};
 use regex::bytes::{Regex, RegexBuilder};
 use suil_base::core::Problem;
 
-#[derive(Debug, Attributes)]
+#[derive(Clone, Debug, Attributes)]
 pub struct FileValidation {
     /// A command that checks the new file before it is installed, with `%s` for its path.
     #[attribute(name = "validate", shown_as = Code, read = read_validation)]
     pub command: Option<String>,
 }
 
-#[derive(Debug, Attributes)]
+#[derive(Clone, Debug, Attributes)]
 pub struct EditOptions {
     #[attribute(flatten)]
     pub validation: FileValidation,

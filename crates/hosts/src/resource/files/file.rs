@@ -23,7 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
 };
 
 /// Longer texts are not shown as a diff. `files/facts/path.sh` has the same limit.
-pub(super) const SHOWN: u64 = 64 * 1024;
+pub(super) const LONGEST_SHOWN_TEXT: u64 = 64 * 1024;
 
 /// A file that suil owns as a whole. `cron` and `sudoer` are such files with a fixed path and format.
 #[derive(Clone, Debug)]
@@ -41,19 +41,19 @@ pub struct FileResource {
     pub unchanged_if: Option<String>,
     /// False if plans must not show the content.
     pub shown: bool,
-    /// Write the file only if it does not exist.
+    /// True if the file is written only when it does not exist.
     pub keep: bool,
     pub kept_lines: Option<KeptLines>,
-    /// `None` keeps only the original, true also a copy at each change, and false nothing.
+    /// `Some(true)` keeps a copy at each change, `None` only the original file, and `Some(false)` nothing.
     pub backup: Option<bool>,
     /// True if the file takes the place of a symlink at its path. Otherwise the target of the symlink is written.
     pub replaces_link: bool,
     /// For `or_directory`: the resource that takes its place if the path is a folder.
     pub directory: Option<Arc<dyn Resource>>,
-    /// True if a content with the same values as JSON counts as equal, in any order and layout.
+    /// True if two JSON texts with the same values are equal, whatever their order and layout.
     pub is_json: bool,
     /// The start of the title of a change of the content, such as `write` or `download`.
-    pub write_words: String,
+    pub write_verb: String,
 }
 
 impl Declared for FileResource {
@@ -86,9 +86,18 @@ impl Resource for FileResource {
         wanted
     }
 
+    fn wanted_path(&self) -> WantedPath {
+        if !self.present {
+            return WantedPath::default();
+        }
+        WantedPath { accepts_any_content: self.sha256.is_none(), ..self.access.to_wanted_path() }
+    }
+
     fn texts(&self) -> Vec<(String, String)> {
         let text = match &self.content {
-            Some(FileContent::Bytes(bytes)) if self.shown && bytes.len() as u64 <= SHOWN => decode_text(bytes),
+            Some(FileContent::Bytes(bytes)) if self.shown && bytes.len() as u64 <= LONGEST_SHOWN_TEXT => {
+                decode_text(bytes)
+            }
             _ => None,
         };
         text.map(|text| (self.path.clone(), text)).into_iter().collect()
@@ -106,16 +115,16 @@ impl Resource for FileResource {
             return directory.compare(facts, effects, force);
         }
 
-        let found: PathState = facts.require(self, &self.request())?;
-        match self.insert_kept_lines(found.content.as_deref()) {
-            Some(_) if found.content.is_none() && found.size > 0 => {
+        let state: PathState = facts.require(self, &self.request())?;
+        match self.insert_kept_lines(state.content.as_deref()) {
+            Some(_) if state.content.is_none() && state.size > 0 => {
                 Err(path::unknown_state_problem(self, "the file is too large for `keep_lines`"))
             }
             Some(content) => {
                 let whole = FileResource { sha256: Some(content.sha256()), content: Some(content), ..self.clone() };
-                whole.compare_found(&found, facts, effects, force)
+                whole.compare_found(&state, facts, effects, force)
             }
-            None => self.compare_found(&found, facts, effects, force),
+            None => self.compare_found(&state, facts, effects, force),
         }
     }
 
@@ -123,16 +132,16 @@ impl Resource for FileResource {
         Some(Arc::new(self.limit_access()?))
     }
 
-    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+    fn explain_drift(&self, remaining: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
         // suil wrote the whole file, so it was changed afterwards.
-        let path = (is_done && !rest.action.uploads.is_empty()).then_some(&self.path)?;
+        let path = (is_done && !remaining.action.uploads.is_empty()).then_some(&self.path)?;
         let help = Advice::for_node(node)
             .repeat_after(format!("find the module command or the program on `{node}` that writes {path}, then "));
         Some(DriftAdvice { note: Some(format!("{path} was changed after this run wrote it")), help })
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
-        let whole = self.content.is_some() && !self.keep || !self.present;
+        let whole = !self.present || (self.content.is_some() && !self.keep);
         Some((&self.path, if whole { PathClaim::Whole } else { PathClaim::Access }))
     }
 
@@ -142,10 +151,10 @@ impl Resource for FileResource {
         }
 
         path::simulate_state(facts, &self.request(), |state| {
-            if !self.present || self.replaces_link && state.kind == PathType::Link {
+            if !self.present || (self.replaces_link && state.kind == PathType::Link) {
                 state.simulate_removal();
             }
-            if !self.present || self.keep && !state.is_missing() {
+            if !self.present || (self.keep && !state.is_missing()) {
                 return;
             }
 
@@ -160,15 +169,15 @@ impl Resource for FileResource {
 }
 
 impl FileResource {
-    /// Returns `directory` if it applies. A present one applies to a folder or a symlink to a folder. An absent one applies to a folder
-    /// itself, and to a missing path, where an earlier operation may create a folder.
+    /// Returns `directory` if it applies on this node. For a present file, the path must be a folder or a symlink to
+    /// one. For an absent file, it must be a folder or be missing, since an earlier operation may create a folder.
     fn choose_directory(&self, facts: &Facts) -> Option<&Arc<dyn Resource>> {
         let directory = self.directory.as_ref()?;
-        let found: PathState = facts.read(&self.request()).ok()?;
+        let state: PathState = facts.read(&self.request()).ok()?;
         let is_chosen = if self.present {
-            matches!(found.follow_links().0, PathType::Directory)
+            matches!(state.follow_links().0, PathType::Directory)
         } else {
-            matches!(found.kind, PathType::Directory | PathType::Missing)
+            matches!(state.kind, PathType::Directory | PathType::Missing)
         };
         is_chosen.then_some(directory)
     }
@@ -192,7 +201,7 @@ impl FileResource {
             replaces_link: false,
             directory: None,
             is_json: false,
-            write_words: "write".to_owned(),
+            write_verb: "write".to_owned(),
         }
     }
 
@@ -213,8 +222,8 @@ impl FileResource {
         path::request_path(&self.path, want)
     }
 
-    fn insert_kept_lines(&self, found: Option<&[u8]>) -> Option<FileContent> {
-        Some(self.kept_lines.as_ref()?.insert_from(found.unwrap_or_default()))
+    fn insert_kept_lines(&self, old_content: Option<&[u8]>) -> Option<FileContent> {
+        Some(self.kept_lines.as_ref()?.insert_from(old_content.unwrap_or_default()))
     }
 
     pub(super) fn request_unchanged_test(&self) -> Option<FactRequest> {

@@ -3,15 +3,14 @@
 use super::file::format_attribute_names;
 use crate::resource::shared::path::{self, PathAccess, PathState, PathType, format_mode};
 use crate::resource::shared::{
-    AttributeDiff, Facts, Mode, NodeState, OperationAction, Ownership, ResourceChange, ResourceDiff, Undo,
+    AttributeDiff, Facts, Mode, NodeState, OperationAction, Ownership, ResourceChange, ResourceDiff, Undo, WantedPath,
 };
-use std::borrow::Cow;
 use suil_base::core::{PlainValue, shell};
 
-/// The wanted owner, group and mode.
-///
-/// With `whole`, all three are always set. Otherwise only the given ones are changed, and the defaults are for paths that suil
-/// creates.
+/// The mode of a new file without a secret.
+pub const USUAL_FILE_MODE: u32 = 0o644;
+
+/// The wanted owner, group and mode of a path, which suil calls its access.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct DesiredAccess {
     /// Default: the user of the session, which is root except on a transport without sudo.
@@ -19,18 +18,19 @@ pub struct DesiredAccess {
     pub group: Option<String>,
     pub mode: Option<u32>,
     pub default_mode: u32,
+    /// True if all three values are always set. Otherwise, the defaults apply only to a path that suil creates.
     pub whole: bool,
 }
 
-/// One of the three, with its desired value.
-struct AccessPart<'a> {
+/// The owner, the group or the mode, with its desired value.
+struct AccessPart {
     name: &'static str,
-    wanted: Cow<'a, str>,
-    /// False if it is not changed.
+    wanted: String,
+    /// False if an existing path keeps its own value.
     managed: bool,
 }
 
-impl AccessPart<'_> {
+impl AccessPart {
     fn to_diff(&self, before: Option<&str>) -> AttributeDiff {
         AttributeDiff::new(self.name, before, Some(&self.wanted))
     }
@@ -53,18 +53,18 @@ impl DesiredAccess {
         DesiredAccess { owner: root(), group: root(), mode: Some(mode), default_mode: mode, whole: true }
     }
 
-    /// The access that leaves the other values of an existing file alone; `None` if all three values are managed.
-    /// A given mode says who can read a secret only together with the owner and the group, so these two keep their defaults.
+    /// Returns the access that changes only the declared values of an existing file; `None` if nothing needs limiting.
+    /// A file with a secret and a declared mode is not limited, since its owner and group decide who can read it.
     pub fn limit_to_given(&self, has_secret: bool) -> Option<DesiredAccess> {
-        let is_settled = self.mode.is_some() && (has_secret || self.owner.is_some() && self.group.is_some());
+        let is_settled = self.mode.is_some() && (has_secret || (self.owner.is_some() && self.group.is_some()));
         (self.whole && !is_settled).then(|| DesiredAccess { whole: false, ..self.clone() })
     }
 
-    /// For an existing file with a secret and without `mode`: the access that lets its new group read it.
-    pub fn admit_new_group(&self, found: &PathState) -> Option<DesiredAccess> {
-        let is_closed = self.default_mode == 0o640 && self.mode.is_none() && found.follow_links().1.mode == Some(0o600);
+    /// If a file with a secret has the mode 0600 and gets a new group, returns the access that lets this group read it.
+    pub fn admit_new_group(&self, state: &PathState) -> Option<DesiredAccess> {
+        let is_closed = self.default_mode == 0o640 && self.mode.is_none() && state.follow_links().1.mode == Some(0o600);
 
-        let has_new_group = || self.differs(found).iter().any(|attribute| attribute.name == "group");
+        let has_new_group = || self.differs(state).iter().any(|attribute| attribute.name == "group");
         (is_closed && has_new_group()).then(|| DesiredAccess { mode: Some(0o640), ..self.clone() })
     }
 
@@ -73,74 +73,75 @@ impl DesiredAccess {
         self.default_mode == 0o600 && self.owner.is_none() && self.mode.is_none() && !self.whole
     }
 
-    /// The given ones as `OWNER GROUP MODE`, with `-` for the others.
-    pub fn format_given(&self) -> String {
-        let mode = self.mode.map(format_mode);
-        shell::join([&self.owner, &self.group, &mode].map(|word| word.as_deref().unwrap_or("-")))
+    /// The declared owner, group and mode, with `-` for a value that is not declared.
+    pub fn list_given(&self) -> [String; 3] {
+        [self.owner.clone(), self.group.clone(), self.mode.map(format_mode)].map(|word| word.unwrap_or("-".to_owned()))
     }
 
-    fn parts<'a>(&'a self, me: (&'a str, &'a str)) -> [AccessPart<'a>; 3] {
-        let part = |name, given: &'a Option<String>, me: &'a str| AccessPart {
+    /// [`DesiredAccess::list_given`] as shell words.
+    pub fn format_given(&self) -> String {
+        shell::join(self.list_given().iter().map(String::as_str))
+    }
+
+    /// `uid` and `gid` belong to the user that suil works as.
+    fn parts(&self, uid: &str, gid: &str) -> [AccessPart; 3] {
+        let part = |name, given: Option<String>, default: &str| AccessPart {
             name,
-            wanted: Cow::Borrowed(given.as_deref().unwrap_or_else(|| to_account_name(me))),
             managed: self.whole || given.is_some(),
+            wanted: given.unwrap_or_else(|| default.to_owned()),
         };
-        let mode = format_mode(self.mode.unwrap_or(self.default_mode));
-        let managed = self.whole || self.mode.is_some();
         [
-            part("owner", &self.owner, me.0),
-            part("group", &self.group, me.1),
-            AccessPart { name: "mode", wanted: Cow::Owned(mode), managed },
+            part("owner", self.owner.clone(), to_account_name(uid)),
+            part("group", self.group.clone(), to_account_name(gid)),
+            part("mode", self.mode.map(format_mode), &format_mode(self.default_mode)),
         ]
     }
 
-    fn parts_for<'a>(&'a self, found: &'a PathState) -> [AccessPart<'a>; 3] {
-        self.parts((&found.me.0, &found.me.1))
+    fn parts_for(&self, state: &PathState) -> [AccessPart; 3] {
+        self.parts(&state.me.0, &state.me.1)
     }
 
     /// The differences from the access of an existing path.
-    pub fn differs(&self, found: &PathState) -> Vec<AttributeDiff> {
+    pub fn differs(&self, state: &PathState) -> Vec<AttributeDiff> {
         let mut differences = Vec::new();
-        for part in self.parts_for(found).iter().filter(|part| part.managed) {
-            let (name, number) = found.follow_links().1.part(part.name);
-            let is_same =
-                name.as_deref() == Some(&part.wanted) || number.as_deref() == Some(to_account_number(&part.wanted));
-            if !is_same {
+        for part in self.parts_for(state).iter().filter(|part| part.managed) {
+            let (name, number) = state.follow_links().1.part(part.name);
+            if name.as_ref() != Some(&part.wanted) && number.as_deref() != Some(to_account_number(&part.wanted)) {
                 differences.push(part.to_diff(name.or(number).as_deref()));
             }
         }
         differences
     }
 
-    /// All three as attributes of a new path.
-    pub fn new_attributes(&self, found: &PathState) -> Vec<AttributeDiff> {
-        self.parts_for(found).iter().map(|part| part.to_diff(None)).collect()
+    /// Owner, group and mode as the diff of a new path.
+    pub fn new_attributes(&self, state: &PathState) -> Vec<AttributeDiff> {
+        self.parts_for(state).iter().map(|part| part.to_diff(None)).collect()
     }
 
-    /// The given ones as attributes.
+    /// The managed values as a diff without old values.
     pub fn given(&self) -> Vec<AttributeDiff> {
-        self.parts(("0", "0")).iter().filter(|part| part.managed).map(|part| part.to_diff(None)).collect()
+        self.parts("0", "0").iter().filter(|part| part.managed).map(|part| part.to_diff(None)).collect()
     }
 
     /// `OWNER GROUP MODE`, as arguments of functions in `common/base.sh`. `present` is the access of an existing path.
-    pub fn script_arguments(&self, found: &PathState, present: Option<&PathAccess>) -> String {
-        let arguments = self.parts_for(found).map(|part| match present.map(|present| present.part(part.name)) {
+    pub fn script_arguments(&self, state: &PathState, present: Option<&PathAccess>) -> String {
+        let arguments = self.parts_for(state).map(|part| match present.map(|present| present.part(part.name)) {
             Some((_, Some(number))) if !part.managed => number,
-            _ => part.wanted.into_owned(),
+            _ => part.wanted,
         });
         shell::join(arguments.iter().map(String::as_str))
     }
 
     /// The change that gives the existing `path` this access. Its script names the path as `real`.
-    pub fn build_change(&self, path: &str, real: &str, found: &PathState) -> ResourceChange {
-        let attributes = self.differs(found);
-        let arguments = self.script_arguments(found, Some(found.follow_links().1));
+    pub fn build_change(&self, path: &str, real: &str, state: &PathState) -> ResourceChange {
+        let attributes = self.differs(state);
+        let arguments = self.script_arguments(state, Some(state.follow_links().1));
         ResourceChange {
-            title: format!("set {} of {path}{}", format_attribute_names(&attributes), found.format_through(path)),
+            title: format!("set {} of {path}{}", format_attribute_names(&attributes), state.format_through(path)),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(format!("set_access {} {arguments}\n", shell::quote(real))),
             undo: Undo::saves([NodeState::Access(path.to_owned())]),
-            guards_access: found.is_access_path(path),
+            guards_access: state.is_access_path(path),
             ..ResourceChange::default()
         }
     }
@@ -148,8 +149,7 @@ impl DesiredAccess {
     /// Gives a path, or the target of its symlink, this access and the type `kind`.
     pub fn simulate(&self, state: &mut PathState, kind: PathType) {
         let is_new = state.is_missing();
-        let [owner, group, mode] =
-            self.parts_for(state).map(|part| (part.managed || is_new).then(|| part.wanted.into_owned()));
+        let [owner, group, mode] = self.parts_for(state).map(|part| (part.managed || is_new).then_some(part.wanted));
 
         let access = state.simulate_type(kind);
         if let Some(owner) = owner {
@@ -165,21 +165,28 @@ impl DesiredAccess {
         }
     }
 
-    /// The managed values as data.
+    /// The values that are managed, with their defaults.
+    pub fn to_wanted_path(&self) -> WantedPath {
+        let or_root = |name: &Option<String>| name.clone().or_else(|| self.whole.then(|| "root".to_owned()));
+        let mode = self.mode.or(self.whole.then_some(self.default_mode)).map(Mode);
+        WantedPath { owner: or_root(&self.owner), group: or_root(&self.group), mode, ..WantedPath::default() }
+    }
+
+    /// Adds the managed values to a wanted state.
     pub fn wanted(&self, into: &mut PlainValue) {
-        for part in self.parts(("0", "0")).into_iter().filter(|part| part.managed) {
-            into.set(part.name, part.wanted.into_owned());
+        for part in self.parts("0", "0").into_iter().filter(|part| part.managed) {
+            into.set(part.name, part.wanted);
         }
     }
 }
 
 /// Gives a new file with a secret to the owner of its folder, who most likely reads it. An earlier operation may create that folder, or
 /// bring a file that keeps its owner, so only the node can tell.
-pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, found: &PathState, facts: &Facts) {
+pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, state: &PathState, facts: &Facts) {
     let Ok(folder) = facts.read::<PathState>(&path::request_parent(path)) else { return };
     let owner = match folder.follow_links().1.part("owner") {
-        (_, Some(number)) if number == found.me.0 => return,
-        _ if found.me.0 != "0" => return,
+        (_, Some(number)) if number == state.me.0 => return,
+        _ if state.me.0 != "0" => return,
         (name, number) => name.or(number).unwrap_or_else(|| "the owner of its folder".to_owned()),
     };
 
@@ -194,10 +201,10 @@ pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, found: &Pat
 
 /// The line that tells the functions of `common/base.sh` the mode of a new file; empty for the usual mode.
 pub fn format_new_mode(mode: u32) -> String {
-    if mode == 0o644 { String::new() } else { format!("new_file_mode={}\n", format_mode(mode)) }
+    if mode == USUAL_FILE_MODE { String::new() } else { format!("new_file_mode={}\n", format_mode(mode)) }
 }
 
-/// `root` for 0 on every system: no other number has a fixed name.
+/// Only the number 0 has the same name on every system.
 fn to_account_name(number: &str) -> &str {
     if number == "0" { "root" } else { number }
 }

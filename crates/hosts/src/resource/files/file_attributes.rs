@@ -1,4 +1,4 @@
-//! The attributes of `file`, and the resource that they give.
+//! The attributes of `file`, and how a resource is built from them.
 
 use super::edit_attributes::FileValidation;
 use super::file::{FileResource, KIND};
@@ -71,12 +71,10 @@ pub fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
     let default_mode = from.secrets.choose_file_mode(attributes.ownership.group.is_some());
     let access = DesiredAccess::new(attributes.ownership, attributes.permissions.mode, default_mode, has_content);
+    let kept_lines = attributes.keep_lines.map(|pattern| KeptLines::new(from, &pattern, content.as_ref()));
     let mut file = FileResource {
         sha256: content.as_ref().map(FileContent::sha256),
-        kept_lines: attributes
-            .keep_lines
-            .map(|pattern| KeptLines::new(from, &pattern, content.as_ref()))
-            .transpose()?,
+        kept_lines: kept_lines.transpose()?,
         content,
         present: attributes.ensure.is_present(),
         validate: attributes.validation.command,
@@ -99,7 +97,7 @@ pub fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 }
 
 impl FileAttributes {
-    /// The module has read `source` and `template` already, if it has found them.
+    /// `from.content` already has the text of `source` or `template`, if the module has such a file.
     fn find_content(&self, from: &ResourceAttributes<'_>) -> Result<Option<FileContent>, Problem> {
         match (&from.content, &self.content) {
             (Some(content), _) => Ok(Some(content.clone())),

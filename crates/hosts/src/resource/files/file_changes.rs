@@ -1,8 +1,8 @@
 //! Compares a file with the state of its path, and builds the changes that write it, set its access or remove it.
 
 use super::ChangeResult;
-use super::file::{FileResource, SHOWN, decode_text};
-use super::file_access::{format_new_mode, give_to_folder_owner};
+use super::file::{FileResource, LONGEST_SHOWN_TEXT, decode_text};
+use super::file_access::{USUAL_FILE_MODE, format_new_mode, give_to_folder_owner};
 use crate::resource::shared::changes::originals::LARGEST;
 use crate::resource::shared::changes::put_script::build_put_script;
 use crate::resource::shared::path::{self, PathState, PathType};
@@ -10,54 +10,55 @@ use crate::resource::shared::*;
 use suil_base::core::shell;
 
 impl FileResource {
-    /// Compares the file with the state of its path.
-    ///
-    /// # Errors
-    /// The path cannot become this file.
+    /// Compares the file with the state of its path. Fails if the path cannot become this file.
     pub fn compare_found(
         &self,
-        found: &PathState,
+        state: &PathState,
         facts: &Facts,
         effects: &PlannedEffects,
         force: bool,
     ) -> ChangeResult {
         if !self.present {
-            return self.remove(found, effects);
+            return self.remove(state, effects);
         }
-        if self.replaces_link && found.kind == PathType::Link {
-            return self.replace_link(found, facts, effects);
+        if self.replaces_link && state.kind == PathType::Link {
+            return self.replace_link(state, facts, effects);
         }
 
-        path::reject_stray_link(self, found)?;
-        let (kind, _) = found.follow_links();
+        path::reject_stray_link(self, state)?;
+        let (kind, _) = state.follow_links();
         if !matches!(kind, PathType::File | PathType::Missing) {
-            return Err(path::wrong_type_problem(self, &found.kind, kind));
+            return Err(path::wrong_type_problem(self, &state.kind, kind));
         }
-        if self.keep && !found.is_missing() {
+        if self.keep && !state.is_missing() {
             return Ok(Vec::new());
         }
-        if let Some(access) = self.access.admit_new_group(found) {
-            return FileResource { access, ..self.clone() }.compare_found(found, facts, effects, force);
+        if let Some(access) = self.access.admit_new_group(state) {
+            return FileResource { access, ..self.clone() }.compare_found(state, facts, effects, force);
         }
 
-        let is_written = found.is_missing() || self.content_differs(found) || force && self.content.is_some();
-        if !is_written && !force && self.access.differs(found).is_empty() {
+        let is_written = state.is_missing() || self.content_differs(state) || (force && self.content.is_some());
+        if !is_written && !force && self.access.differs(state).is_empty() {
             return Ok(Vec::new());
         }
 
-        let real = path::resolve_links(self, &self.path, found)?;
+        // `real` is the path without symlinks, which the scripts use.
+        let real = path::resolve_links(self, &self.path, state)?;
         let parent_note = path::check_parent(self, &self.path, facts, effects)?;
-        let mut change = if found.is_missing() {
-            self.create(found, real, facts, effects)
+        let mut change = if state.is_missing() {
+            self.create(state, real, facts, effects)
         } else if is_written {
-            self.write(found, real, self.access.differs(found))
+            self.write(state, real, self.access.differs(state))
         } else {
-            self.access.build_change(&self.path, real, found)
+            self.access.build_change(&self.path, real, state)
         };
 
-        change.judged_then = parent_note.or(self.describe_content_check(facts).filter(|_| is_written));
-        change.guards_access = found.is_access_path(&self.path);
-        change.brings = self.effects();
+        change.judged_then = if is_written { parent_note.or(self.describe_content_check(facts)) } else { parent_note };
+        change.guards_access = state.is_access_path(&self.path);
+        change.brings = vec![Effect::Path(self.path.clone())];
+        if self.path.contains("/systemd/system/") {
+            change.brings.extend(self.path.rsplit('/').next().map(|unit| Effect::Unit(unit.to_owned())));
+        }
         if is_written && self.replaces_link && self.content.is_some() {
             change.preparation = allow_replacing_link(real);
         }
@@ -65,14 +66,14 @@ impl FileResource {
     }
 
     /// Writes a file that is missing now. An earlier operation may bring one before that.
-    fn create(&self, found: &PathState, real: &str, facts: &Facts, effects: &PlannedEffects) -> ResourceChange {
+    fn create(&self, state: &PathState, real: &str, facts: &Facts, effects: &PlannedEffects) -> ResourceChange {
         let is_brought = effects.may_bring_file(&self.path);
         let replaces_brought_file = is_brought && self.content.is_some() && !self.keep;
 
         let mut change = if replaces_brought_file && !self.access.whole {
-            self.inherit_access(self.write(found, real, self.access.given()), real)
+            self.inherit_access(self.write(state, real, self.access.given()), real)
         } else {
-            self.write(found, real, self.access.new_attributes(found))
+            self.write(state, real, self.access.new_attributes(state))
         };
         if replaces_brought_file {
             // The plan has promised a new file, and has not named the target of a link that a package brings.
@@ -82,7 +83,7 @@ impl FileResource {
             }
         }
         if self.access.lacks_reader() {
-            give_to_folder_owner(&mut change, real, found, facts);
+            give_to_folder_owner(&mut change, real, state, facts);
         }
 
         let may_exist = is_brought || effects.may_bring_skeleton(&self.path);
@@ -92,17 +93,13 @@ impl FileResource {
     /// Lets the node choose the access, since only the node finds out whether there is a file whose access stays.
     fn inherit_access(&self, mut change: ResourceChange, real: &str) -> ResourceChange {
         let new_mode = self.access.default_mode;
-        let choice = format!(
-            "{}choose_access {} {}\n",
-            format_new_mode(new_mode),
-            shell::quote(real),
-            self.access.format_given()
-        );
+        let (mode_line, path, given) = (format_new_mode(new_mode), shell::quote(real), self.access.format_given());
+        let choice = format!("{mode_line}choose_access {path} {given}\n");
         let access = r#""$given_owner" "$given_group" "$given_mode""#;
         change.action.code =
             ActionCode::Script(build_put_script(real, access, self.validate.as_deref(), Some(&choice)));
 
-        if self.access.mode.is_none() && new_mode != 0o644 {
+        if self.access.mode.is_none() && new_mode != USUAL_FILE_MODE {
             change.remarks.push(("mode", format!("{}, unless the file exists by then", Mode(new_mode))));
         }
         change
@@ -117,23 +114,23 @@ impl FileResource {
         self.validate.as_deref().map(ChangeNote::validated_by)
     }
 
-    /// True for a path such as /etc/NAME.conf or /etc/NAME/NAME.conf. Folders such as `conf.d` are for the user's own files.
+    /// True if the plan installs a package NAME, and a user declares a path such as /etc/NAME.conf or
+    /// /etc/NAME/NAME.conf.
     fn is_named_after_new_package(&self, effects: &PlannedEffects) -> bool {
-        let Some(rest) = self.path.strip_prefix("/etc/").filter(|_| !self.place().is_some_and(is_stock_place)) else {
-            return false;
-        };
-        let name = rest.trim_start_matches("default/").split(['/', '.']).next().unwrap_or(rest);
+        let Some(in_etc) = self.path.strip_prefix("/etc/") else { return false };
+        let is_users_folder = [".d/", "-available/", "-enabled/"].iter().any(|folder| in_etc.contains(folder));
+        let name = in_etc.trim_start_matches("default/").split(['/', '.']).next().unwrap_or(in_etc);
 
-        let is_of_name = |effect: &Effect| matches!(effect, Effect::NewPackage(package) if package.split('-').next() == Some(name) || package == name);
-        !rest.contains(".d/")
-            && !rest.contains("-available/")
-            && !rest.contains("-enabled/")
-            && effects.brought.iter().any(is_of_name)
+        let has_name = |effect: &Effect| match effect {
+            Effect::NewPackage(package) => package == name || package.split('-').next() == Some(name),
+            _ => false,
+        };
+        !is_users_folder && !self.place().is_some_and(is_stock_place) && effects.brought.iter().any(has_name)
     }
 
     fn replace_link(&self, link: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let nothing = PathState { other_links: link.other_links, me: link.me.clone(), ..PathState::default() };
-        let file = FileResource { keep: false, write_words: "replace the symlink".to_owned(), ..self.clone() };
+        let file = FileResource { keep: false, write_verb: "replace the symlink".to_owned(), ..self.clone() };
 
         let mut changes = file.compare_found(&nothing, facts, effects, false)?;
         for change in &mut changes {
@@ -146,65 +143,59 @@ impl FileResource {
         Ok(changes)
     }
 
-    fn content_differs(&self, found: &PathState) -> bool {
+    fn content_differs(&self, state: &PathState) -> bool {
         match &self.sha256 {
-            None => found.is_missing(),
-            Some(wanted) => found.sha256.as_ref() != Some(wanted) && !self.has_same_values(found),
+            None => state.is_missing(),
+            Some(wanted) => state.sha256.as_ref() != Some(wanted) && !self.has_same_json_values(state),
         }
     }
 
-    fn has_same_values(&self, found: &PathState) -> bool {
-        let (true, Some(FileContent::Bytes(wanted)), Some(found)) = (self.is_json, &self.content, &found.content)
-        else {
-            return false;
-        };
+    fn has_same_json_values(&self, state: &PathState) -> bool {
+        let (Some(FileContent::Bytes(wanted)), Some(old)) = (&self.content, &state.content) else { return false };
         let parse = |bytes: &[u8]| std::str::from_utf8(bytes).ok().and_then(|text| PlainValue::from_json(text).ok());
-        parse(wanted).is_some_and(|wanted| parse(found).as_ref() == Some(&wanted))
+        self.is_json && parse(wanted).is_some_and(|wanted| parse(old) == Some(wanted))
     }
 
-    fn write(&self, found: &PathState, real: &str, mut attributes: Vec<AttributeDiff>) -> ResourceChange {
-        let is_new = found.is_missing();
-        let differs = self.content_differs(found);
+    fn write(&self, state: &PathState, real: &str, mut attributes: Vec<AttributeDiff>) -> ResourceChange {
+        let is_new = state.is_missing();
+        let differs = self.content_differs(state);
         let empty = FileContent::Bytes([].into());
         let content = self.content.as_ref().unwrap_or(&empty);
-        let text = if self.shown && differs { diff_text(found, content) } else { None };
+        let text = if self.shown && differs { diff_text(state, content) } else { None };
         if text.is_none() && differs {
-            let before = found.sha256.as_ref().map(|sha256| format_digest(found.size, sha256));
+            let before = state.sha256.as_ref().map(|sha256| format_digest(state.size, sha256));
             let after = format_digest(content.size(), &content.sha256());
             attributes.insert(0, AttributeDiff::new("content", before.as_deref(), Some(&after)));
         }
 
-        let backup = self.build_backup(real, found).filter(|_| differs && !is_new);
-        attributes.extend(backup.iter().map(|(_, attribute)| attribute.clone()));
-        let backup_state = backup.as_ref().and_then(|(_, attribute)| build_backup_state(attribute, found));
-        let state = if !differs && found.size > SHOWN {
-            Some(NodeState::Access(self.path.clone()))
-        } else {
-            NodeState::from_file(&self.to_replaced_file(found))
-        };
-
-        let access = self.access.script_arguments(found, (!is_new).then_some(found.follow_links().1));
-        let code = match (self.validate.as_deref(), backup.map(|(script, _)| script)) {
-            (None, None) => ActionCode::WriteFile { path: real.to_owned(), access },
-            (validate, backup) => ActionCode::Script(build_put_script(real, &access, validate, backup.as_deref())),
-        };
-        ResourceChange {
+        let mut change = ResourceChange {
             verb: if is_new { OperationVerb::Create } else { OperationVerb::Change },
-            title: format!("{} {}{}", self.write_words, self.path, found.format_through(&self.path)),
+            title: format!("{} {}{}", self.write_verb, self.path, state.format_through(&self.path)),
             diff: ResourceDiff { attributes, text },
-            action: OperationAction::from(code).with_upload(content.clone(), Some(real)),
-            remarks: found.describe_hard_links(),
-            undo: Undo::saves(backup_state.into_iter().chain(state)),
+            remarks: state.describe_hard_links(),
             // Without a digest, nothing shows that the content stays the same.
-            replaces: Vec::from_iter((differs || self.sha256.is_none()).then(|| self.to_replaced_file(found))),
+            replaces: Vec::from_iter((differs || self.sha256.is_none()).then(|| self.to_replaced_file(state))),
             ..ResourceChange::default()
+        };
+        let backup = if differs && !is_new { self.plan_backup(&mut change, real, state) } else { None };
+        if !differs && state.size > LONGEST_SHOWN_TEXT {
+            change.undo.states.push(NodeState::Access(self.path.clone()));
+        } else {
+            change.undo.states.extend(NodeState::from_file(&self.to_replaced_file(state)));
         }
+
+        let access = self.access.script_arguments(state, (!is_new).then_some(state.follow_links().1));
+        let code = match (self.validate.as_deref(), backup.as_deref()) {
+            (None, None) => ActionCode::WriteFile { path: real.to_owned(), access },
+            (validate, backup) => ActionCode::Script(build_put_script(real, &access, validate, backup)),
+        };
+        ResourceChange { action: OperationAction::from(code).with_upload(content.clone(), Some(real)), ..change }
     }
 
-    fn to_replaced_file(&self, found: &PathState) -> ReplacedFile {
+    fn to_replaced_file(&self, state: &PathState) -> ReplacedFile {
         match self.backup {
             Some(false) => ReplacedFile::new(&self.path, FoundFile::Unwanted),
-            _ => ReplacedFile::with_state(&self.path, found),
+            _ => ReplacedFile::with_state(&self.path, state),
         }
     }
 
@@ -222,49 +213,44 @@ impl FileResource {
         ResourceChange { replaces: Vec::new(), undo: Undo::saves([NodeState::Access(self.path.clone())]), ..change }
     }
 
-    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> ChangeResult {
-        match found.kind {
+    fn remove(&self, state: &PathState, effects: &PlannedEffects) -> ChangeResult {
+        match state.kind {
             PathType::Missing => {
                 return Ok(path::build_expected_removal(&self.path, effects, path::RemovalCommand::File));
             }
             PathType::File | PathType::Link => {}
-            ref other => return Err(path::wrong_type_problem(self, &found.kind, other)),
+            ref other => return Err(path::wrong_type_problem(self, &state.kind, other)),
         }
 
-        let mut change = path::build_removal(&self.path, found, path::RemovalCommand::File);
-        let real = found.real.as_deref().unwrap_or(&self.path);
-        if let Some((script, attribute)) = self.build_backup(real, found).filter(|_| found.kind == PathType::File) {
+        let mut change = path::build_removal(&self.path, state, path::RemovalCommand::File);
+        let real = state.real.as_deref().unwrap_or(&self.path);
+        if state.kind == PathType::File
+            && let Some(script) = self.plan_backup(&mut change, real, state)
+        {
             change.action.surround(&script, "");
-            change.undo.states.extend(build_backup_state(&attribute, found));
-            change.diff.attributes.push(attribute);
         }
-        change.replaces.iter_mut().for_each(|file| *file = self.to_replaced_file(found));
+        change.replaces.iter_mut().for_each(|file| *file = self.to_replaced_file(state));
         Ok(vec![change])
     }
 
-    /// The script that copies the present file, and the path of the copy for the plan. The `~` at its end keeps other
-    /// programs from reading it.
-    fn build_backup(&self, real: &str, found: &PathState) -> Option<(String, AttributeDiff)> {
-        let time = found.changed_at.and_then(|time| chrono::DateTime::from_timestamp(time, 0));
-        let time = time.map(|time| time.format(".%Y%m%dT%H%M%SZ").to_string()).unwrap_or_default();
-        let copy = format!("{real}{time}~");
-        // The copy may hold the secret for which the file is closed to others now.
-        let closed = self.access.mode.zip(found.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
-        let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
-        let script = format!("(back_up_file {} {}{mode})\n", shell::quote(real), shell::quote(&copy));
-        let attribute = AttributeDiff::new("backup", None, Some(&copy));
-        (self.backup == Some(true)).then_some((script, attribute))
-    }
-
-    fn effects(&self) -> Vec<Effect> {
-        let path = self.path.as_str();
-        let mut brings = vec![Effect::Path(path.to_owned())];
-        if path.contains("/systemd/system/")
-            && let Some(unit) = path.rsplit('/').next()
-        {
-            brings.push(Effect::Unit(unit.to_owned()));
+    /// With `backup: yes`, adds the dated copy to the diff and the undo, and returns the script that makes the copy.
+    fn plan_backup(&self, change: &mut ResourceChange, real: &str, state: &PathState) -> Option<String> {
+        if self.backup != Some(true) {
+            return None;
         }
-        brings
+
+        // The `~` at the end keeps other programs from reading the copy.
+        let time = state.changed_at.and_then(|time| chrono::DateTime::from_timestamp(time, 0));
+        let copy =
+            format!("{real}{}~", time.map(|time| time.format(".%Y%m%dT%H%M%SZ").to_string()).unwrap_or_default());
+        change.diff.add("backup", None, Some(&copy));
+        // An undo removes the copy, unless the file is too large for the journal.
+        change.undo.states.extend((state.size <= LARGEST).then(|| NodeState::Entry(copy.clone())));
+
+        // If the group or others lose the right to read the file, they must not read its copy either.
+        let closed = self.access.mode.zip(state.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
+        let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
+        Some(format!("(back_up_file {}{mode})\n", shell::join([real, &copy])))
     }
 }
 
@@ -272,21 +258,16 @@ fn allow_replacing_link(path: &str) -> String {
     format!("put_replaced_link={}\n", shell::quote(path))
 }
 
-/// An undo removes the backup, unless the file is too large for the journal.
-fn build_backup_state(backup: &AttributeDiff, found: &PathState) -> Option<NodeState> {
-    backup.after.clone().filter(|_| found.size <= LARGEST).map(NodeState::Entry)
-}
-
 /// The diff of two texts, if both can be shown.
-fn diff_text(found: &PathState, content: &FileContent) -> Option<TextDiff> {
+fn diff_text(state: &PathState, content: &FileContent) -> Option<TextDiff> {
     let FileContent::Bytes(after) = content else { return None };
-    let before = if found.is_missing() { &[] } else { found.content.as_deref()? };
-    if after.len() as u64 > SHOWN {
+    let before = if state.is_missing() { &[] } else { state.content.as_deref()? };
+    if after.len() as u64 > LONGEST_SHOWN_TEXT {
         return None;
     }
     Some(TextDiff { before: decode_text(before)?, after: decode_text(after)?, ..TextDiff::default() })
 }
 
 fn format_digest(size: u64, sha256: &str) -> String {
-    format!("{size} bytes, sha256 {}", sha256.get(..12).unwrap_or(sha256))
+    format!("{size} bytes, sha256 {sha256:.12}")
 }

@@ -1,4 +1,5 @@
-//! Lists of the paths in a folder, and `only` of `directory`: the paths that may be in it.
+//! The attribute `only` of `directory`, which removes the strays: all paths in the folder that belong to none of the
+//! listed resources. Also has [`PathList`], in which a node reports the paths in a folder.
 
 use super::{directory, file};
 use crate::resource::shared::node_memory::{ManagedList, NodeMemory};
@@ -7,7 +8,7 @@ use crate::resource::shared::*;
 use crate::resource::storage::mounts_below;
 use std::borrow::Cow;
 use std::collections::BTreeSet;
-use suil_base::core::shell;
+use suil_base::core::{plural::format_count, shell};
 
 const STRAYS_FACT: &str = "strays";
 
@@ -15,9 +16,9 @@ const STRAYS_FACT: &str = "strays";
 pub const OF_TREE: &str = "tree";
 
 /// The number of paths that a plan lists.
-const SHOWN: usize = 100;
+const SHOWN_PATHS: usize = 100;
 
-/// `journal_most_kib` of the node.
+/// The most that the undo journal saves for one removal. `journal_most_kib` on the node has the same value.
 const JOURNAL_KIB: u64 = 10 * 1024;
 
 /// A list of paths on a node, relative to a folder. It is the answer of `fact_list`.
@@ -53,9 +54,9 @@ impl PathList {
         if self.fits_journal { Undo::saves([NodeState::Removals]) } else { Undo::of_removals() }
     }
 
-    /// The first paths, and the number of the others.
+    /// The diff for a plan: the first paths, and then the number of the remaining ones.
     pub fn to_attributes(&self, folder: &str, before: Option<&str>, after: Option<&str>) -> Vec<AttributeDiff> {
-        let paths = self.paths.iter().take(SHOWN);
+        let paths = self.paths.iter().take(SHOWN_PATHS);
         let mut shown =
             Vec::from_iter(paths.map(|path| AttributeDiff::new(&format!("{folder}/{path}"), before, after)));
         if self.count > shown.len() {
@@ -69,7 +70,7 @@ impl PathList {
 #[derive(Clone, Debug)]
 pub struct ExclusiveFolder {
     folder: String,
-    /// Relative to the folder, sorted.
+    /// The paths that stay, relative to the folder and sorted.
     kept: Vec<String>,
     is_of_tree: bool,
 }
@@ -79,11 +80,13 @@ pub fn is_placeholder_file(path: &str) -> bool {
     path.rsplit('/').next().is_some_and(|name| [".gitkeep", ".keep", ".gitignore"].contains(&name))
 }
 
+/// The folders above a relative path: `a` and `a/b` for `a/b/c`.
+fn list_parents(path: &str) -> impl Iterator<Item = &str> {
+    path.match_indices('/').filter_map(|(end, _)| path.get(..end))
+}
+
 impl ExclusiveFolder {
-    /// `only` is the attribute of that name.
-    ///
-    /// # Errors
-    /// It contains a resource without a path in the folder.
+    /// Fails if `only` lists a resource that has no path in the folder.
     pub fn new(from: &ResourceAttributes<'_>, folder: &str, only: Vec<ResourceId>) -> Result<ExclusiveFolder, Problem> {
         if folder.matches('/').count() < 2 {
             return Err(from
@@ -91,7 +94,7 @@ impl ExclusiveFolder {
                 .expected("expected a deeper path"));
         }
 
-        let (marks, ids): (Vec<_>, Vec<_>) = only.into_iter().partition(|id| id.kind() == OF_TREE);
+        let (tree_marks, ids): (Vec<_>, Vec<_>) = only.into_iter().partition(|id| id.kind() == OF_TREE);
         let mut kept = Vec::new();
         for id in ids {
             let paths = id.footprint().paths.into_iter();
@@ -106,24 +109,19 @@ impl ExclusiveFolder {
         }
         kept.sort();
         kept.dedup();
-        Ok(ExclusiveFolder { folder: folder.to_owned(), kept, is_of_tree: !marks.is_empty() })
+        Ok(ExclusiveFolder { folder: folder.to_owned(), kept, is_of_tree: !tree_marks.is_empty() })
     }
 
-    /// The same folder, which also keeps the folders that were empty in an earlier source. git does not store an empty folder, so
-    /// a clone lacks it by no choice of its user. In the node's list, such a folder has no files.
+    /// For a `tree`, also keeps the folders that suil once created without files. git does not store empty folders, so
+    /// a fresh clone lacks them although nobody has removed them.
     pub fn spare_formerly_empty(&self, list: &ManagedList) -> Cow<'_, ExclusiveFolder> {
         if !self.is_of_tree {
             return Cow::Borrowed(self);
         }
 
-        let lost = |kind: &'static str| {
-            let paths = list.iter().filter(move |(id, _)| id.kind() == kind).map(|(id, _)| id.name());
-            paths.filter(|path| self.removes(path))
-        };
-        let filled: BTreeSet<&str> = lost(file::KIND.name)
-            .filter(|path| !is_placeholder_file(path))
-            .flat_map(path::list_folders_above)
-            .collect();
+        let lost = |kind| list.list_kind(kind).map(ResourceId::name).filter(|path| self.removes(path));
+        let lost_files = lost(file::KIND.name).filter(|path| !is_placeholder_file(path));
+        let filled: BTreeSet<&str> = lost_files.flat_map(path::list_folders_above).collect();
 
         let mut spared = self.clone();
         let empty = lost(directory::KIND.name).filter(|folder| !filled.contains(folder));
@@ -136,80 +134,63 @@ impl ExclusiveFolder {
         FactRequest::typed::<PathList>(STRAYS_FACT, [self.folder.as_str(), &self.kept.join("\n")])
     }
 
-    /// True if the folder loses `path`.
+    /// True if `path` is a stray: it is in the folder, and is neither a kept path nor inside or above one.
     pub fn removes(&self, path: &str) -> bool {
         let inside = path.strip_prefix(&self.folder).and_then(|rest| rest.strip_prefix('/'));
         let Some(inside) = inside else { return false };
-        let mut above = inside.match_indices('/').filter_map(|(end, _)| inside.get(..end)).chain([inside]);
-        let below = format!("{inside}/");
-        let next = self.kept.get(self.kept.partition_point(|kept| *kept < below));
-        !above.any(|path| self.kept.binary_search_by(|kept| kept.as_str().cmp(path)).is_ok())
-            && !next.is_some_and(|kept| kept.starts_with(&below))
+        let is_kept = |path: &str| self.kept.binary_search_by(|kept| kept.as_str().cmp(path)).is_ok();
+
+        let prefix = format!("{inside}/");
+        let next = self.kept.get(self.kept.partition_point(|kept| *kept < prefix));
+        let contains_kept_path = next.is_some_and(|kept| kept.starts_with(&prefix));
+        !is_kept(inside) && !list_parents(inside).any(is_kept) && !contains_kept_path
     }
 
-    /// The change that removes everything else.
-    ///
-    /// # Errors
-    /// The content is unknown, is too much to be listed, or is on another mount.
+    /// Returns the change that removes the strays. Fails if there are too many to list, or if a mount would lose files.
     pub fn compare(
         &self,
         resource: &dyn Resource,
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Option<ResourceChange>, Problem> {
-        let found: PathList = facts.require(resource, &self.request())?;
-        self.spare_formerly_empty(&NodeMemory::read(facts).managed).remove_strays(resource, found, facts, effects)
-    }
+        let reported: PathList = facts.require(resource, &self.request())?;
+        let spared = self.spare_formerly_empty(&NodeMemory::read(facts).managed);
+        let to_absolute = |path: &String| format!("{}/{path}", self.folder);
+        let mut paths = reported.paths.clone();
+        paths.retain(|path| spared.removes(&to_absolute(path)));
 
-    fn remove_strays(
-        &self,
-        resource: &dyn Resource,
-        found: PathList,
-        facts: &Facts,
-        effects: &PlannedEffects,
-    ) -> Result<Option<ResourceChange>, Problem> {
-        let lost = found.paths.iter().map(|path| format!("{}/{path}", self.folder));
-        let loses_files = |point: &str| lost.clone().any(|path| is_below(&path, point) && self.removes(&path));
+        let loses_files = |point: &str| paths.iter().any(|path| is_below(&to_absolute(path), point));
         let request = mounts_below::request_inner_mounts(&self.folder);
         let mounts = mounts_below::MountsBelow::read(resource, &self.folder, &request, facts, effects)?;
         mounts.reject(|point| point != self.folder && loses_files(point))?;
-        mounts.reject_removal(|path| self.removes(path) && loses_files(path))?;
+        mounts.reject_removal(|path| spared.removes(path) && loses_files(path))?;
 
-        if found.count > found.paths.len() {
+        if reported.count > reported.paths.len() {
             let help = if self.is_of_tree {
                 "to keep a subfolder, give the source a folder of that name with only a `.gitkeep`. \
                  Otherwise remove the paths on the node"
             } else {
                 "remove them on the node, or check the folder"
             };
-            return Err(resource.problem(&format!("`only` would remove {} paths", found.count)).help(help));
+            return Err(resource.problem(&format!("`only` would remove {} paths", reported.count)).help(help));
         }
 
-        let is_needed = |path: &&String| self.removes(&format!("{}/{path}", self.folder));
-        let strays: Vec<String> = found.paths.iter().filter(is_needed).cloned().collect();
-        let strays = PathList { count: strays.len(), paths: strays, fits_journal: found.fits_journal };
-        if strays.count == 0 {
-            return Ok(effects
-                .may_bring_file(&format!("{}/", self.folder))
-                .then(|| self.build_expected_removal(effects)));
+        if paths.is_empty() {
+            let may_gain_strays = effects.may_bring_file(&format!("{}/", self.folder));
+            return Ok(may_gain_strays.then(|| spared.build_expected_removal(effects)));
         }
 
-        // A folder goes with its content.
-        let all: BTreeSet<&str> = strays.paths.iter().map(String::as_str).collect();
-        let is_inner = |path: &&String| {
-            path.match_indices('/').any(|(end, _)| path.get(..end).is_some_and(|above| all.contains(above)))
-        };
-        let outer = strays.paths.iter().filter(|path| !is_inner(path));
-        let outer: Vec<String> = outer.map(|path| format!("{}/{path}", self.folder)).collect();
+        // A folder is removed with its content, so the paths in it need no command of their own.
+        let is_stray = |path: &str| paths.binary_search_by(|stray| stray.as_str().cmp(path)).is_ok();
+        let outer = Vec::from_iter(paths.iter().filter(|path| !list_parents(path).any(is_stray)).map(to_absolute));
         let script: String = outer.iter().map(|path| path::RemovalCommand::WholeFolder.to_script(path)).collect();
-        let count = if strays.count == 1 { "1 path".to_owned() } else { format!("{} paths", strays.count) };
+
+        let strays = PathList { count: paths.len(), paths, fits_journal: reported.fits_journal };
+        let attributes = strays.to_attributes(&self.folder, Some("present"), Some("absent"));
         Ok(Some(ResourceChange {
             verb: OperationVerb::Remove,
-            title: format!("remove {count} from {}", self.folder),
-            diff: ResourceDiff {
-                attributes: strays.to_attributes(&self.folder, Some("present"), Some("absent")),
-                text: None,
-            },
+            title: format!("remove {} from {}", format_count(strays.count, "path"), self.folder),
+            diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(script),
             undo: strays.build_removal_undo(),
             replaces: vec![ReplacedFile::new(&self.folder, FoundFile::Folder(outer))],

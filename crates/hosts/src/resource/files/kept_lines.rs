@@ -4,7 +4,7 @@ use crate::resource::shared::{FileContent, ResourceAttributes};
 use regex::Regex;
 use suil_base::core::Problem;
 
-/// The line of the content after which they are inserted. In the written file, an empty line ends them.
+/// The kept lines are inserted after this line of the content. In the written file, an empty line follows them.
 const MARKER: &str = "# Kept from the earlier file:";
 
 #[derive(Clone, Debug)]
@@ -14,8 +14,7 @@ pub struct KeptLines {
 }
 
 impl KeptLines {
-    /// # Errors
-    /// The pattern is invalid, or the content has no place for the lines.
+    /// Fails if the pattern is invalid, or if the content lacks the marker.
     pub fn new(
         from: &ResourceAttributes<'_>,
         pattern: &str,
@@ -35,13 +34,14 @@ impl KeptLines {
         Err(problem.expected(format!("expected the line `{MARKER}` in it, after the first line")))
     }
 
-    /// The content with the lines of the file that the node has. suil recognises its own file by the first line, and keeps
-    /// only the lines after the marker there. Otherwise a line that has left the data would stay.
-    pub fn insert_from(&self, found: &[u8]) -> FileContent {
-        let found = String::from_utf8_lossy(found);
-        let is_own = found.lines().next() == self.content.lines().next();
-        let lines = found.lines().skip_while(|line| is_own && *line != MARKER);
-        let lines = lines.take_while(|line| !(is_own && line.is_empty()));
+    /// Returns the content with the matching lines of the old file. If suil wrote the old file, which its first line
+    /// shows, only the lines after the marker are kept. Otherwise, a line that is no longer declared would stay
+    /// forever.
+    pub fn insert_from(&self, old_content: &[u8]) -> FileContent {
+        let old_text = String::from_utf8_lossy(old_content);
+        let is_from_suil = old_text.lines().next() == self.content.lines().next();
+        let lines = old_text.lines().skip_while(|line| is_from_suil && *line != MARKER);
+        let lines = lines.take_while(|line| !(is_from_suil && line.is_empty()));
         let kept = lines.filter(|line| !line.is_empty() && *line != MARKER && self.pattern.is_match(line));
         let kept: String = kept.flat_map(|line| [line, "\n"]).collect();
 

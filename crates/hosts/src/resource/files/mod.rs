@@ -17,6 +17,7 @@ pub(super) mod line;
 pub(super) mod other_writer;
 pub(super) mod path_conflict;
 pub(super) mod replace;
+pub mod replaced_edit;
 pub mod reverted_edit;
 pub(super) mod setting;
 pub mod setting_separator;
@@ -25,4 +26,4 @@ pub mod tree_places;
 pub mod written_file;
 
 /// The changes that a part of a comparison finds.
-type ChangeResult = Result<Vec<crate::resource::shared::ResourceChange>, suil_base::core::Problem>;
+pub(super) type ChangeResult = Result<Vec<crate::resource::shared::ResourceChange>, suil_base::core::Problem>;

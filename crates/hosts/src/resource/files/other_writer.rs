@@ -1,13 +1,12 @@
-//! Another user who can change a folder in which suil runs git or pip. The node checks that again before it runs them.
+//! Refuses to run git or pip in a folder that another user can change, since that user could then run programs as its
+//! owner. The node checks again before it runs them.
 
 use crate::resource::shared::path::is_below;
 use crate::resource::shared::{ChangeNote, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
-/// `finding` is the node's sentence that says who can change which folder, or empty. Returns a note if an earlier operation may take that access away.
-///
-/// # Errors
-/// That user could run programs as `owner`.
+/// `finding` is the node's sentence about who can change which folder; it is empty if nobody can. Returns a note
+/// instead of a problem if an earlier operation may take that access away.
 pub fn check_other_writer(
     resource: &dyn Resource,
     owner: &str,
@@ -19,8 +18,8 @@ pub fn check_other_writer(
     }
 
     // An earlier change of a folder above it may correct the permissions.
-    let mut earlier = effects.settled.iter().filter(|one| ["directory", "archive", "checkout"].contains(&one.kind()));
-    if earlier.any(|folder| is_below(resource.name(), folder.name())) {
+    let mut above = effects.settled.iter().filter(|earlier| is_below(resource.name(), earlier.name()));
+    if above.any(|earlier| ["directory", "archive", "checkout"].contains(&earlier.kind())) {
         return Ok(Some(ChangeNote::Advice(format!("it fails if {finding} then"))));
     }
     Err(resource

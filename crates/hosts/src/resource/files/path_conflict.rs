@@ -1,21 +1,19 @@
-//! Finds resources that exclude each other.
+//! Finds resources that would undo each other on every run, such as a `line` in a `file` whose content suil owns.
 
-use super::directory::{DirectoryResource, find_exclusive_folder};
+use super::directory::find_exclusive_folder;
 use super::file_edit::is_edit;
-use crate::resource::shared::{PathClaim, Resource, path};
+use crate::resource::shared::{Mode, PathClaim, Resource, WantedPath, path};
 use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::core::{Problem, Problems};
 
 /// Returns a problem for each resource that changes a path which another one owns as a whole: each run would undo one
 /// of them. `resources` are those of one node, from all modules. Resources with the same id are not compared here.
 pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resource>>) -> Problems {
     let mut by_path = ResourcesByPath::new();
-    let mut exclusive = Vec::new();
     let resources: Vec<&Arc<dyn Resource>> = resources.into_iter().collect();
     for resource in &resources {
-        exclusive.extend(find_exclusive_folder(&***resource).map(|folder| (resource, folder)));
         if let Some((path, claim)) = resource.claim() {
             by_path.entry(path).or_default().push((resource.as_ref(), claim));
         }
@@ -29,7 +27,8 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
     }
     problems.extend(find_access_conflicts(&by_path));
 
-    for (owner, folder) in exclusive {
+    for owner in &resources {
+        let Some(folder) = find_exclusive_folder(owner.as_ref()) else { continue };
         let is_lost = |other: &dyn Resource| other.id().footprint().paths.iter().any(|path| folder.removes(path));
         for other in resources.iter().filter(|other| other.is_wanted() && is_lost(other.as_ref())) {
             let what = format!("`{}` would remove the path of `{}`", owner.id(), other.id());
@@ -48,23 +47,16 @@ fn find_access_conflicts(by_path: &ResourcesByPath<'_>) -> Problems {
     let mut problems = Problems::new();
     let all = by_path.iter().flat_map(|(path, claims)| claims.iter().map(move |(resource, _)| (path, *resource)));
     for (path, folder) in all {
-        let Some(below) = folder.downcast::<DirectoryResource>().and_then(|folder| folder.below.as_ref()) else {
+        let wanted = folder.wanted_path();
+        if !wanted.is_recursive {
             continue;
-        };
-        let mut wanted = PlainValue::map();
-        below.access.wanted(&mut wanted);
+        }
 
         let start = format!("{path}/");
         let inside = by_path.range::<str, _>((Bound::Included(start.as_str()), Bound::Unbounded));
         let inside = inside.take_while(|(inner, _)| inner.starts_with(&start)).flat_map(|(_, claims)| claims);
         for (other, _) in inside.filter(|(other, _)| other.is_wanted()) {
-            let other_wanted = other.wanted();
-            let differs = |key: &str| match (wanted.get(key), other_wanted.get(key)) {
-                (Some(a), Some(b)) if key == "mode" && other.kind() != "directory" => !is_file_mode(a, b),
-                (Some(a), Some(b)) => a != b,
-                _ => false,
-            };
-            if let Some(key) = ["owner", "group", "mode"].into_iter().find(|key| differs(key)) {
+            if let Some(key) = find_access_difference(&wanted, *other) {
                 let problem = conflict_problem(folder, *other);
                 problems.push(problem.note(format!("the directory sets another `{key}` for everything below it")));
             }
@@ -73,10 +65,23 @@ fn find_access_conflicts(by_path: &ResourcesByPath<'_>) -> Problems {
     problems
 }
 
-/// True if a file may have this mode in a folder whose mode holds for everything below it.
-fn is_file_mode(folder: &PlainValue, file: &PlainValue) -> bool {
-    let bits = |mode: &PlainValue| mode.as_str().and_then(path::parse_mode).unwrap_or_default();
-    [bits(folder) & 0o777, bits(folder) & 0o666].contains(&bits(file))
+/// The first attribute for which `inner` wants another value than the recursive `folder` that contains it.
+fn find_access_difference(folder: &WantedPath, inner: &dyn Resource) -> Option<&'static str> {
+    let wanted = inner.wanted_path();
+    let differ = |a: &Option<String>, b: &Option<String>| a.is_some() && b.is_some() && a != b;
+    let has_other_mode = folder.mode.zip(wanted.mode).is_some_and(|(Mode(outer), Mode(mode))| match inner.kind() {
+        "directory" => mode != outer,
+        // A file has no special bits, and need not be executable.
+        _ => ![outer & 0o777, outer & 0o666].contains(&mode),
+    });
+
+    if differ(&folder.owner, &wanted.owner) {
+        Some("owner")
+    } else if differ(&folder.group, &wanted.group) {
+        Some("group")
+    } else {
+        has_other_mode.then_some("mode")
+    }
 }
 
 fn conflict_problem(whole: &dyn Resource, other: &dyn Resource) -> Problem {

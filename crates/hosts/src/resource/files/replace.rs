@@ -1,8 +1,7 @@
-//! `replace`: every match of a regular expression in a file that others edit as well.
+//! `replace`: replaces every match of a regular expression, in a file that others edit as well.
 
 use super::edit_attributes::{EditOptions, FileValidation, build_regex};
-use super::file_edit::{ContentRewrite, FileEdit, declare_edit_kind, edit_methods};
-use crate::impl_declared;
+use super::file_edit::{ContentRewrite, build_edit, declare_edit_kind};
 use crate::resource::shared::*;
 use regex::bytes::{Captures, Regex, RegexBuilder};
 use suil_base::core::shell;
@@ -32,35 +31,33 @@ struct ReplaceAttributes {
 }
 
 #[derive(Debug)]
-pub(super) struct ReplaceResource {
-    common: CommonAttributes,
-    pub(super) edit: FileEdit,
+struct ReplaceEdit {
+    path: String,
     pattern: Regex,
     /// The replacement as it was written.
     text: String,
     parts: Vec<ReplacementPart>,
-    /// The largest number of matches; 0: any number.
+    /// The largest number of matches to accept; 0 accepts any number.
     count: usize,
 }
 
 /// A part of the text that replaces a match.
-#[derive(Clone, PartialEq, Eq, Debug)]
+#[derive(Debug)]
 enum ReplacementPart {
-    Text(String),
+    Character(char),
     /// `\1`: the text of a group. `\0` is the whole match.
     Group(usize),
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let ReplaceAttributes { pattern, text, with, count, validation } = Attributes::read(from)?;
-    let edit = FileEdit::new(from, &EditOptions { validation, create: false })?;
+    let path = from.absolute_path("path", from.name)?;
 
     // `with` is a reserved word in Starlark, so a call can only pass it as `**{"with": …}`.
-    let Some(text) = text.xor(with) else {
-        return Err(from
-            .problem("it needs exactly one new text")
-            .expected("expected `text = \"…\"`, which may be empty"));
-    };
+    let text_key = if text.is_some() { "text" } else { "with" };
+    let expected = "expected `text = \"…\"`, which may be empty";
+    let text = text.xor(with).ok_or_else(|| from.problem("it needs exactly one new text").expected(expected))?;
+
     let parts = parse_replacement(&text);
     let groups = pattern.captures_len() - 1;
     for part in &parts {
@@ -68,7 +65,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
             && *group > groups
         {
             return Err(from
-                .attribute_problem("with", &format!("contains `\\{group}`, and `match` has {groups} groups"))
+                .attribute_problem(text_key, &format!("contains `\\{group}`, and `match` has {groups} groups"))
                 .expected("expected the number of a group in parentheses"));
         }
     }
@@ -76,8 +73,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let count = count.unwrap_or(0);
     let count = usize::try_from(count)
         .map_err(|_| from.attribute_problem("count", &format!("is {count}")).expected("expected a number from 0"))?;
-    let common = from.common(format!("{}: {pattern}", edit.path))?;
-    Ok(Arc::new(ReplaceResource { common, edit, pattern, text, parts, count }))
+    let common = from.common(format!("{path}: {pattern}"))?;
+    let edit = ReplaceEdit { path: path.clone(), pattern, text, parts, count };
+    build_edit(common, path, EditOptions { validation, create: false }, edit)
 }
 
 fn read_pattern(given: &GivenAttribute<'_>) -> Result<Regex, Problem> {
@@ -88,73 +86,51 @@ fn read_pattern(given: &GivenAttribute<'_>) -> Result<Regex, Problem> {
     Ok(pattern)
 }
 
+/// `\1` is a group, and `\\` is one backslash. Any other backslash stands for itself.
 fn parse_replacement(text: &str) -> Vec<ReplacementPart> {
     let mut parts = Vec::new();
-    let mut open = String::new();
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
-        let next = if c == '\\' { chars.peek().copied() } else { None };
-        match next.and_then(|next| next.to_digit(10)) {
-            Some(group) => {
-                parts.push(ReplacementPart::Text(std::mem::take(&mut open)));
-                parts.push(ReplacementPart::Group(group as usize));
-                chars.next();
-            }
-            None => {
-                open.push(c);
-                if next == Some('\\') {
-                    chars.next();
-                }
-            }
-        }
+        let escaped = chars.next_if(|next| c == '\\' && matches!(next, '0'..='9' | '\\'));
+        let group = escaped.and_then(|digit| digit.to_digit(10));
+        parts.push(group.map_or(ReplacementPart::Character(c), |group| ReplacementPart::Group(group as usize)));
     }
-    parts.push(ReplacementPart::Text(open));
-    parts.retain(|part| *part != ReplacementPart::Text(String::new()));
     parts
 }
 
-impl_declared!(ReplaceResource, KIND.name);
-
-impl Resource for ReplaceResource {
-    edit_methods!();
-
-    fn wanted(&self) -> PlainValue {
-        PlainValue::from_texts([("path", &*self.edit.path), ("match", self.pattern.as_str()), ("text", &self.text)])
+impl ReplaceEdit {
+    /// Returns the text that replaces one match.
+    fn expand(&self, groups: &Captures<'_>) -> Vec<u8> {
+        let expand_part = |part: &ReplacementPart| match part {
+            ReplacementPart::Character(c) => c.to_string().into_bytes(),
+            ReplacementPart::Group(group) => groups.get(*group).map_or(Vec::new(), |text| text.as_bytes().to_vec()),
+        };
+        self.parts.iter().flat_map(expand_part).collect()
     }
 }
 
-impl ReplaceResource {
-    fn expand(&self, found: &Captures<'_>) -> Vec<u8> {
-        let mut out = Vec::new();
-        for part in &self.parts {
-            match part {
-                ReplacementPart::Text(text) => out.extend_from_slice(text.as_bytes()),
-                ReplacementPart::Group(group) => {
-                    out.extend_from_slice(found.get(*group).map(|part| part.as_bytes()).unwrap_or_default());
-                }
-            }
-        }
-        out
-    }
-}
-
-impl ContentRewrite for ReplaceResource {
+impl ContentRewrite for ReplaceEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
-        let (path, pattern) = (&self.edit.path, self.pattern.as_str());
+        let (path, pattern) = (&self.path, self.pattern.as_str());
         let count = self.pattern.find_iter(before).count();
         if self.count > 0 && count > self.count {
             return Err(format!("`{path}` contains {count} matches of `{pattern}`, and `count` is {}", self.count));
         }
 
-        let after = self.pattern.replace_all(before, |found: &Captures<'_>| self.expand(found)).into_owned();
+        let after = self.pattern.replace_all(before, |groups: &Captures<'_>| self.expand(groups)).into_owned();
         if self.pattern.is_match(&after) {
             return Err(format!("`{pattern}` matches its own result in `{path}`, so every run would change the file"));
         }
         Ok(after)
     }
 
-    fn title(&self) -> String {
-        format!("replace text in {}", self.edit.path)
+    fn title(&self, path: &str) -> String {
+        format!("replace text in {path}")
+    }
+
+    fn add_wanted(&self, wanted: &mut PlainValue) {
+        wanted.set("match", self.pattern.as_str());
+        wanted.set("text", &self.text);
     }
 
     fn present(&self) -> bool {
@@ -162,25 +138,26 @@ impl ContentRewrite for ReplaceResource {
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {
-        // As it was written: the mask would not know a secret whose escapes were resolved.
+        // The text is shown as it was written, because a secret whose escapes were resolved would no longer be masked.
         vec![("replaces", format!("`{}`", self.pattern)), ("with", format!("`{}`", self.text))]
     }
 
-    fn deferred(&self) -> String {
-        // A character that no text contains separates the parts of the command.
-        let mut command = format!("s\u{1}{}\u{1}", self.pattern.as_str());
-        for part in &self.parts {
-            match part {
-                ReplacementPart::Text(text) => {
-                    command.push_str(&text.replace('\\', r"\\").replace('&', r"\&").replace('\n', "\\\n"));
-                }
-                ReplacementPart::Group(0) => command.push('&'),
-                ReplacementPart::Group(group) => command.push_str(&format!("\\{group}")),
-            }
-        }
-        command.push_str("\u{1}g");
-        let count = self.count.to_string();
-        format!("with_replacement {{path}} {}", shell::join([command.as_str(), self.pattern.as_str(), &count]))
+    fn find_replacement(&self) -> Option<&str> {
+        Some(&self.text)
+    }
+
+    fn to_shell_command(&self, path: &str) -> String {
+        let format_for_sed = |part: &ReplacementPart| match part {
+            ReplacementPart::Character(c @ ('\\' | '&' | '\n')) => format!("\\{c}"),
+            ReplacementPart::Character(c) => c.to_string(),
+            ReplacementPart::Group(0) => "&".to_owned(),
+            ReplacementPart::Group(group) => format!("\\{group}"),
+        };
+        let (pattern, replacement) = (self.pattern.as_str(), String::from_iter(self.parts.iter().map(format_for_sed)));
+
+        // A character that no text contains separates the parts of the sed command.
+        let command = format!("s\u{1}{pattern}\u{1}{replacement}\u{1}g");
+        format!("with_replacement {path} {}", shell::join([command.as_str(), pattern, &self.count.to_string()]))
     }
 }
 
@@ -215,7 +192,8 @@ mod tests {
             ("{match: a, with: aa}", "matches its own result"),
             ("{match: a, with: b, count: 1}", "contains 2 matches of `a`, and `count` is 1"),
             ("{match: 'a*', with: b}", "finds nothing at all"),
-            (r"{match: a, with: '\1'}", "`match` has 0 groups"),
+            (r"{match: a, with: '\1'}", r"`with` contains `\1`, and `match` has 0 groups"),
+            (r"{match: a, text: '\1'}", r"`text` contains `\1`, and `match` has 0 groups"),
             ("{match: '(', with: b}", "not a valid regular expression"),
         ] {
             let words_found = rewrite(yaml, "a a").expect_err(yaml);

@@ -1,6 +1,7 @@
-//! Takes back an edit that has left the data. Only the lines that the edit has changed return, so all other changes of the file stay.
+//! Takes back an edit, such as a `line`, that is no longer declared. Only the lines that the edit changed are restored,
+//! so all other changes to the file stay.
 
-use super::file_edit::{ContentRewrite, FileEdit, find_edit, join_lines, split_lines, trim_line_end};
+use super::file_edit::{ContentRewrite, FileEdit, choose_line_end, find_edit, join_lines, split_lines, trim_line_end};
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::node_text::redact::HIDDEN;
 use crate::resource::shared::path::{self, PathState, PathType};
@@ -11,30 +12,32 @@ use suil_base::core::differences::diff_items;
 
 #[derive(Debug)]
 pub struct RevertedEdit {
-    common: CommonAttributes,
-    edit: Arc<dyn Resource>,
+    /// The original edit, with `reversal` in place of its own rewrite.
     file: FileEdit,
+    reversal: Arc<Reversal>,
+    /// True if an edit created the file, so that the file is removed with its last line.
+    removes_empty_file: bool,
+}
+
+/// The rewrite that takes `original` back.
+#[derive(Debug)]
+struct Reversal {
+    original: Arc<dyn ContentRewrite>,
     /// The file from before the first edit, and the same text with the edit.
     before: Vec<u8>,
     after: Vec<u8>,
-    /// True if an edit has created the file, so that it goes with its last line.
-    removes_empty_file: bool,
 }
 
 /// The state of an edit in the present text of its file.
 #[derive(PartialEq, Eq, Debug)]
 pub enum EditState {
-    /// With the text of the file without the edit.
+    /// The file still has the edit. The value is the content of the file without it.
     InForce(Vec<u8>),
     Gone,
     ChangedOnNode,
 }
 
-fn split(text: &[u8]) -> Vec<&[u8]> {
-    text.split_inclusive(|byte| *byte == b'\n').collect()
-}
-
-/// The ranges of lines in both texts that are equal, or else the ranges that differ. Line ends are ignored.
+/// Returns pairs of line ranges in `old` and `new`: the equal ranges, or else the differing ones. Ignores line ends.
 fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Range<usize>)> {
     let [old, new] = [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| trim_line_end(line))));
     let ranges = diff_items(&old, &new).into_iter().map(|step| step.as_tag_tuple());
@@ -43,42 +46,86 @@ fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Ra
 
 /// The lines of `old` that `new` lacks.
 fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
-    let lines = split(old);
-    align(&lines, &split(new), false).into_iter().filter_map(|(range, _)| lines.get(range)).flatten().copied().collect()
+    let lines = split_lines(old);
+    align(&lines, &split_lines(new), false)
+        .into_iter()
+        .filter_map(|(range, _)| lines.get(range))
+        .flatten()
+        .copied()
+        .collect()
 }
 
-/// The position of a single added line that has changed places with the line above it. An alignment may take either for the moved one.
+/// Finds a single added line that has since changed places with the line above it. A diff may report either of the two
+/// lines as the one that moved.
 fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Option<usize> {
     let [above, line] = then.get(added.start.checked_sub(1)?..added.end)? else { return None };
-    let position = now.iter().position(|one| one == line)?;
+    let position = now.iter().position(|other| other == line)?;
     now.get(position..)?.contains(above).then_some(position)
 }
 
 impl RevertedEdit {
     /// Returns `None` if the edit does not fit the earlier text.
     pub fn new(edit: Arc<dyn Resource>, before: &[u8], removes_empty_file: bool) -> Option<RevertedEdit> {
-        let (file, rewrite) = find_edit(&*edit)?;
-        let (file, after) = (file.clone(), rewrite.rewrite(before).ok()?);
-        let common = CommonAttributes { place: None, needs: Vec::new(), ..edit.common().clone() };
-        Some(RevertedEdit { common, edit, file, before: before.to_vec(), after, removes_empty_file })
+        let mut file = find_edit(&*edit)?.0.clone();
+        let after = file.rewrite.rewrite(before).ok()?;
+        let reversal = Arc::new(Reversal { original: file.rewrite, before: before.to_vec(), after });
+
+        file.rewrite = reversal.clone();
+        file.common = CommonAttributes { place: None, needs: Vec::new(), ..file.common };
+        Some(RevertedEdit { file, reversal, removes_empty_file })
     }
 
     /// True if the edit has removed lines with `ensure: absent`.
     pub fn is_of_removal(&self) -> bool {
-        !self.edit.is_wanted()
+        !self.reversal.original.present()
     }
 
     pub fn judge(&self, now: &[u8]) -> EditState {
-        let Some(Ok(edited_again)) = find_edit(&*self.edit).map(|(_, edit)| edit.rewrite(now)) else {
-            return EditState::ChangedOnNode;
+        self.reversal.judge(now)
+    }
+
+    /// The entry of `resources` that a user could write to take the edit back; `None` if it would show private text.
+    pub fn describe_entry(&self, facts: &Facts) -> Option<String> {
+        let earlier = match self.reversal.list_restored_lines().as_slice() {
+            [] => None,
+            [line] if !self.is_of_removal() && self.list_private_lines(facts).is_empty() => {
+                Some(str::from_utf8(trim_line_end(line)).ok()?)
+            }
+            _ => return None,
         };
+        Some(format_entry(&self.id(), &self.reversal.original.describe_reversal(earlier)?))
+    }
+
+    /// The restored lines that no plan may show.
+    fn list_private_lines(&self, facts: &Facts) -> Vec<String> {
+        let is_public = is_readable_by_all(self, facts) && !NodeMemory::read(facts).has_secret_in(&self.file.path);
+        let lines = self.reversal.list_restored_lines().into_iter();
+        let lines = lines.map(|line| String::from_utf8_lossy(trim_line_end(line)).into_owned());
+        lines.filter(|line| !is_public || !cover_possible_secrets(line, false).is_empty()).collect()
+    }
+
+    /// Returns the state of the file if it is to be removed, because nothing is left in it without the edit.
+    fn find_emptied_file(&self, facts: &Facts) -> Option<PathState> {
+        let state: PathState = facts.read(&self.file.request()).ok()?;
+        let is_emptied = self.judge(state.content.as_deref()?) == EditState::InForce(Vec::new());
+        (self.removes_empty_file && is_emptied && state.kind == PathType::File).then_some(state)
+    }
+}
+
+impl Reversal {
+    fn list_restored_lines(&self) -> Vec<&[u8]> {
+        list_replaced_lines(&self.before, &self.after)
+    }
+
+    fn judge(&self, now: &[u8]) -> EditState {
+        let Ok(edited_again) = self.original.rewrite(now) else { return EditState::ChangedOnNode };
         if self.before == self.after {
             return EditState::Gone;
         }
 
         if edited_again == now {
             self.revert(now).map_or(EditState::ChangedOnNode, EditState::InForce)
-        } else if list_replaced_lines(now, &edited_again) == list_replaced_lines(&self.before, &self.after) {
+        } else if list_replaced_lines(now, &edited_again) == self.list_restored_lines() {
             EditState::Gone
         } else {
             EditState::ChangedOnNode
@@ -87,7 +134,10 @@ impl RevertedEdit {
 
     /// Returns `None` if the lines of the edit are no longer in their places.
     fn revert(&self, now: &[u8]) -> Option<Vec<u8>> {
-        let (before, after, mut lines) = (split(&self.before), split(&self.after), split(now));
+        let (before, after, mut lines) = (split_lines(&self.before), split_lines(&self.after), split_lines(now));
+        let line_end = choose_line_end(&lines);
+
+        // `locate` finds the current position of a line of `after`.
         let unchanged = align(&after, &lines, true);
         let locate = |line: usize| {
             let (then, now) = unchanged.iter().find(|(then, _)| then.contains(&line))?;
@@ -95,15 +145,17 @@ impl RevertedEdit {
         };
 
         for (old, new) in align(&before, &after, false).into_iter().rev() {
-            let swapped = || find_swapped_line(&after, &lines, &new).filter(|_| old.is_empty()).map(|at| vec![at]);
-            let mut added = new.clone().map(locate).collect::<Option<Vec<usize>>>().or_else(swapped)?;
+            let mut added = match new.clone().map(locate).collect::<Option<Vec<usize>>>() {
+                None if old.is_empty() => vec![find_swapped_line(&after, &lines, &new)?],
+                positions => positions?,
+            };
             let start = match added.first() {
                 Some(first) => *first,
                 None => (0..new.start).rev().find_map(locate).map_or(0, |above| above + 1),
             };
 
-            // The edit may have added the header of a section, which later lines need.
-            if old.is_empty() && find_edit(&*self.edit)?.1.adds_header() {
+            // If the edit added the header of a section, the header stays for other lines that the section has gained.
+            if old.is_empty() && self.original.adds_header() {
                 let last = *added.last()?;
                 let next = lines.iter().skip(last + 1).map(|line| line.trim_ascii()).find(|line| !line.is_empty());
                 let has_neighbour = next.is_some_and(|line| !line.starts_with(b"["));
@@ -117,23 +169,7 @@ impl RevertedEdit {
             }
             lines.splice(start..start, before.get(old)?.iter().copied());
         }
-
-        let (_, line_end) = split_lines(now);
-        Some(join_lines(&Vec::from_iter(lines.into_iter().map(Into::into)), line_end))
-    }
-
-    /// The entry of `resources` with the same effect. `None` if it would show private text.
-    pub fn describe_entry(&self, facts: &Facts) -> Option<String> {
-        let replaced = list_replaced_lines(&self.before, &self.after);
-        let earlier = match replaced.as_slice() {
-            [] => None,
-            [line] if !self.is_of_removal() && self.list_private_lines(facts).is_empty() => {
-                Some(str::from_utf8(trim_line_end(line)).ok()?)
-            }
-            _ => return None,
-        };
-
-        Some(format_entry(&self.id(), &find_edit(&*self.edit)?.1.describe_reversal(earlier)?))
+        Some(join_lines(lines, line_end))
     }
 }
 
@@ -150,7 +186,7 @@ pub fn format_entry(id: &ResourceId, attributes: &[(&str, String)]) -> String {
     format!("{key}: {{{}}}", attributes.join(", "))
 }
 
-impl ContentRewrite for RevertedEdit {
+impl ContentRewrite for Reversal {
     fn rewrite(&self, now: &[u8]) -> Result<Vec<u8>, String> {
         match self.judge(now) {
             EditState::InForce(reverted) => Ok(reverted),
@@ -158,16 +194,20 @@ impl ContentRewrite for RevertedEdit {
         }
     }
 
-    fn title(&self) -> String {
-        format!("take back an edit of {}", self.file.path)
+    fn title(&self, path: &str) -> String {
+        format!("take back an edit of {path}")
+    }
+
+    fn add_wanted(&self, wanted: &mut PlainValue) {
+        wanted.set("ensure", "absent");
     }
 
     fn present(&self) -> bool {
         false
     }
 
-    /// It comes before the operations that could bring its file.
-    fn deferred(&self) -> String {
+    /// The node never needs this command, because a reversal comes before all operations that could bring its file.
+    fn to_shell_command(&self, _path: &str) -> String {
         "false".to_owned()
     }
 
@@ -178,11 +218,11 @@ impl ContentRewrite for RevertedEdit {
 
 impl Declared for RevertedEdit {
     fn kind(&self) -> &'static str {
-        self.edit.kind()
+        self.file.kind()
     }
 
     fn common(&self) -> &CommonAttributes {
-        &self.common
+        &self.file.common
     }
 }
 
@@ -192,15 +232,15 @@ impl Resource for RevertedEdit {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_texts([("path", self.file.path.as_str()), ("ensure", "absent")])
+        self.file.wanted()
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        if let Some(found) = self.find_emptied_file(facts) {
-            return Ok(vec![path::build_removal(&self.file.path, &found, path::RemovalCommand::File)]);
+        if let Some(state) = self.find_emptied_file(facts) {
+            return Ok(vec![path::build_removal(&self.file.path, &state, path::RemovalCommand::File)]);
         }
 
-        let mut changes = self.file.compare(self, facts, effects, false)?;
+        let mut changes = self.file.compare(facts, effects, false)?;
         for change in &mut changes {
             // The node cannot repeat this edit, so the operation fails if the file has changed.
             change.preparation.clear();
@@ -212,31 +252,15 @@ impl Resource for RevertedEdit {
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
-        self.edit.claim()
+        self.file.claim()
     }
 
     fn simulate(&self, facts: &mut Facts) {
         if self.find_emptied_file(facts).is_none() {
-            return self.file.simulate(self, facts);
+            return self.file.simulate(facts);
         }
 
         path::simulate_state(facts, &self.file.request(), PathState::simulate_removal);
-    }
-}
-
-impl RevertedEdit {
-    /// The returning lines that no plan may show.
-    fn list_private_lines(&self, facts: &Facts) -> Vec<String> {
-        let is_public = is_readable_by_all(self, facts) && !NodeMemory::read(facts).has_secret_in(&self.file.path);
-        let lines = list_replaced_lines(&self.before, &self.after).into_iter();
-        let lines = lines.map(|line| String::from_utf8_lossy(trim_line_end(line)).into_owned());
-        lines.filter(|line| !is_public || !cover_possible_secrets(line, false).is_empty()).collect()
-    }
-
-    fn find_emptied_file(&self, facts: &Facts) -> Option<PathState> {
-        let found: PathState = facts.read(&self.file.request()).ok()?;
-        let is_emptied = self.judge(found.content.as_deref()?) == EditState::InForce(Vec::new());
-        (self.removes_empty_file && is_emptied && found.kind == PathType::File).then_some(found)
     }
 }
 

@@ -1,13 +1,9 @@
 //! `setting`: one setting in a configuration file that others edit as well.
 
 use super::edit_attributes::{CommentSign, EditOptions};
-use super::file_edit::{
-    ContentRewrite, FileEdit, declare_edit_kind, edit_methods, join_lines, split_lines, trim_line_end,
-};
+use super::file_edit::{ContentRewrite, build_edit, choose_line_end, declare_edit_kind, join_lines, split_lines};
 use super::setting_separator::{AUTOMATIC, find_separator, is_read_by_shell};
-use crate::impl_declared;
 use crate::resource::shared::*;
-use std::borrow::Cow;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = declare_edit_kind(
@@ -42,9 +38,7 @@ struct SettingAttributes {
 /// The last line that sets the key is changed. Without such a line, a commented default is replaced, or else the setting
 /// is added at the end of its section. `with_setting` in `files/edit.sh` has the same rules.
 #[derive(Clone, Debug)]
-pub(super) struct SettingResource {
-    common: CommonAttributes,
-    pub(super) edit: FileEdit,
+struct SettingEdit {
     key: String,
     value: String,
     section: Option<String>,
@@ -59,7 +53,7 @@ pub(super) struct SettingResource {
 /// The form of the sections in the file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 enum SettingForm {
-    /// `[name]`.
+    /// Sections begin with `[name]`, as in an INI file.
     Sections,
     /// `Match …` or `Host …`, as in the files of SSH. The separator is blank, and each key occurs once, since sshd uses
     /// the first value and others the last.
@@ -72,10 +66,10 @@ enum SettingForm {
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let attributes = SettingAttributes::read(from)?;
-    let edit = FileEdit::new(from, &attributes.options)?;
+    let path = from.absolute_path("path", from.name)?;
     let (section, key) = attributes.find_section_and_key(from)?;
 
-    let (separator, follows_file) = choose_separator(attributes.separator.as_deref(), &edit.path, section);
+    let (separator, follows_file) = choose_separator(attributes.separator.as_deref(), &path, section);
     let comment = attributes.comment.as_str().trim();
     if separator.is_empty() || comment.is_empty() {
         let which = if separator.is_empty() { "separator" } else { "comment" };
@@ -83,18 +77,14 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }
     let form = match separator.trim() {
         "" => SettingForm::Blocks,
-        _ if separator == "=" && is_read_by_shell(&edit.path) => SettingForm::Shell,
-        _ if edit.path.starts_with("/etc/php") || edit.path.ends_with("/php.ini") => SettingForm::Flat,
+        _ if separator == "=" && is_read_by_shell(&path) => SettingForm::Shell,
+        _ if path.starts_with("/etc/php") || path.ends_with("/php.ini") => SettingForm::Flat,
         _ => SettingForm::Sections,
     };
 
-    let name = match section {
-        Some(section) => format!("{}: [{section}] {key}", edit.path),
-        None => format!("{}: {key}", edit.path),
-    };
-    let setting = SettingResource {
-        common: from.common(name)?,
-        edit,
+    let section_label = section.map(|section| format!("[{section}] ")).unwrap_or_default();
+    let common = from.common(format!("{path}: {section_label}{key}"))?;
+    let setting = SettingEdit {
         key: key.to_owned(),
         value: attributes.check_value(from)?,
         section: section.map(str::to_owned),
@@ -105,7 +95,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         ensure: attributes.ensure,
     };
     setting.check_read_back(from)?;
-    Ok(Arc::new(setting))
+    build_edit(common, path, attributes.options, setting)
 }
 
 fn read_value(given: &GivenAttribute<'_>) -> Result<String, Problem> {
@@ -118,7 +108,7 @@ impl SettingAttributes {
         let key = key
             .ok_or_else(|| from.attribute_problem("key", "is missing").expected("expected the name of the setting"))?;
 
-        // An id has the form `[section] key`.
+        // A `key` that comes from the id of the resource has the form `[section] key`.
         Ok(match key.strip_prefix('[').and_then(|rest| rest.split_once("] ")) {
             Some((section_of_id, key)) if section.is_none() => (Some(section_of_id), key),
             _ => (section, key),
@@ -143,7 +133,7 @@ impl SettingAttributes {
     }
 }
 
-/// Returns the separator, and whether the content of the file may decide otherwise.
+/// Returns the separator, and whether it is only a fallback for a file whose own lines show no other separator.
 fn choose_separator(given: Option<&str>, path: &str, section: Option<&str>) -> (String, bool) {
     let is_in_block = section.is_some_and(|name| name.starts_with("Match ") || name.starts_with("Host "));
     let (separator, follows_file) = match given {
@@ -155,23 +145,11 @@ fn choose_separator(given: Option<&str>, path: &str, section: Option<&str>) -> (
     (separator.to_owned(), follows_file)
 }
 
-impl_declared!(SettingResource, KIND.name);
-
-impl Resource for SettingResource {
-    edit_methods!();
-
-    fn wanted(&self) -> PlainValue {
-        let mut wanted =
-            PlainValue::from_texts([("path", &*self.edit.path), ("ensure", self.ensure.word()), ("key", &self.key)]);
-        self.section.add_to(&mut wanted, "section");
-        if self.present() {
-            wanted.set("value", &self.value);
-        }
-        wanted
-    }
+fn is_blank(byte: &u8) -> bool {
+    matches!(byte, b' ' | b'\t')
 }
 
-impl SettingResource {
+impl SettingEdit {
     /// Refuses a setting whose line or header the next comparison would not recognise.
     fn check_read_back(&self, from: &ResourceAttributes<'_>) -> Result<(), Problem> {
         let line = self.build_line();
@@ -192,21 +170,26 @@ impl SettingResource {
         Ok(())
     }
 
-    fn adapt_to(&self, content: &[u8]) -> SettingResource {
+    /// Returns the same setting with the separator that `content` uses.
+    fn adapt_to(&self, content: &[u8]) -> SettingEdit {
         let separator =
             find_separator(&String::from_utf8_lossy(content), &self.key, &self.comment, self.section.is_some());
         let form = if separator == " " { SettingForm::Blocks } else { self.form };
-        SettingResource { separator: separator.to_owned(), follows_file: false, form, ..self.clone() }
+        SettingEdit { separator: separator.to_owned(), follows_file: false, form, ..self.clone() }
     }
 
     /// True if the line sets the key. A switch such as `skip-networking` has no separator, and can only be removed.
     fn is_active(&self, line: &[u8]) -> bool {
-        self.find_value(line).is_some() || !self.present() && line.trim_ascii() == self.key.as_bytes()
+        self.find_value(line).is_some() || (!self.present() && line.trim_ascii() == self.key.as_bytes())
     }
 
-    fn is_in_place(&self, line: &[u8]) -> bool {
+    /// True if the line has the wanted value, with or without a comment after it.
+    fn has_wanted_value(&self, line: &[u8]) -> bool {
+        let comment = self.comment.as_bytes();
+        let after_value = self.find_value(line).and_then(|value| value.strip_prefix(self.value.as_bytes()));
+        let is_comment = |text: &[u8]| text.first().is_some_and(is_blank) && text.trim_ascii().starts_with(comment);
         let is_valid = self.form != SettingForm::Shell || line.trim_ascii().starts_with(self.build_line().as_bytes());
-        is_valid && self.find_value(line).is_some_and(|value| self.is_wanted(value))
+        is_valid && after_value.is_some_and(|text| text.is_empty() || is_comment(text))
     }
 
     fn build_line(&self) -> String {
@@ -235,103 +218,93 @@ impl SettingResource {
         let (key, rest) = line.trim_ascii().split_at_checked(self.key.len())?;
         let wanted_key = self.key.as_bytes();
         if self.form == SettingForm::Blocks {
-            let ends = rest.first().is_none_or(|byte| matches!(byte, b' ' | b'\t'));
-            return (ends && key.eq_ignore_ascii_case(wanted_key)).then(|| rest.trim_ascii());
+            let is_whole_word = rest.first().is_none_or(is_blank);
+            return (is_whole_word && key.eq_ignore_ascii_case(wanted_key)).then(|| rest.trim_ascii());
         }
         let value = rest.trim_ascii_start().strip_prefix(self.separator.trim().as_bytes())?;
         (key == wanted_key).then(|| value.trim_ascii())
     }
 
-    /// True for a setting behind the start of a comment. Sentences have a blank there.
+    /// True for a line such as `#Port 22`. With a blank separator, `# Port 22 is open` is a sentence and not a setting.
     fn is_commented_default(&self, line: &[u8]) -> bool {
         let line = line.trim_ascii();
         let mut rest = line;
         while let Some(inner) = rest.strip_prefix(self.comment.as_bytes()) {
             rest = inner;
         }
-        let is_sentence =
-            self.form == SettingForm::Blocks && rest.first().is_some_and(|byte| matches!(byte, b' ' | b'\t'));
+        let is_sentence = self.form == SettingForm::Blocks && rest.first().is_some_and(is_blank);
         rest.len() < line.len() && !is_sentence && self.find_value(rest).is_some()
     }
 
-    /// True if the value is the wanted one, with or without a comment after it.
-    fn is_wanted(&self, value: &[u8]) -> bool {
-        let rest = value.strip_prefix(self.value.as_bytes());
-        rest.is_some_and(|rest| {
-            let is_apart = rest.first().is_some_and(|byte| matches!(byte, b' ' | b'\t'));
-            rest.is_empty() || is_apart && rest.trim_ascii().starts_with(self.comment.as_bytes())
-        })
-    }
-
-    /// The lines that belong to the section, headers included, and whether each is one.
-    fn find_scope(&self, lines: &[Cow<'_, [u8]>]) -> Vec<(usize, bool)> {
+    /// The positions of the lines that belong to the wanted section, including its headers.
+    fn find_section_lines(&self, lines: &[&[u8]]) -> Vec<usize> {
         let wanted = self.section.as_ref().and_then(|section| self.read_header(self.build_header(section).as_bytes()));
-        let mut below: Option<Vec<u8>> = None;
-        let mut scope = Vec::new();
-        for (at, line) in lines.iter().enumerate() {
-            let header = self.read_header(trim_line_end(line));
-            let is_header = header.is_some();
-            below = header.or(below);
-            let is_inside = match &wanted {
-                Some(_) => below == wanted,
-                None => self.form == SettingForm::Flat || below.is_none(),
-            };
-            if is_inside {
-                scope.push((at, is_header));
+        let ignores_sections = self.form == SettingForm::Flat && wanted.is_none();
+
+        let (mut current, mut positions) = (None, Vec::new());
+        for (position, line) in lines.iter().enumerate() {
+            current = self.read_header(line).or(current);
+            if ignores_sections || current == wanted {
+                positions.push(position);
             }
         }
-        scope
+        positions
     }
 }
 
-fn join_lines_except(lines: &[Cow<'_, [u8]>], removed: &[usize], end: &[u8]) -> Vec<u8> {
-    join_lines(lines.iter().enumerate().filter(|(at, _)| !removed.contains(at)).map(|(_, line)| line), end)
+fn join_lines_except(lines: &[&[u8]], removed: &[usize], end: &[u8]) -> Vec<u8> {
+    join_lines((0..lines.len()).filter(|at| !removed.contains(at)).map(|at| lines[at]), end)
 }
 
-impl ContentRewrite for SettingResource {
+impl ContentRewrite for SettingEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
         if self.follows_file {
             return self.adapt_to(before).rewrite(before);
         }
 
-        let (mut lines, end) = split_lines(before);
-        let scope = self.find_scope(&lines);
-        let line_at = |at: usize| lines.get(at).map(|line| trim_line_end(line)).unwrap_or_default();
-        let candidates = Vec::from_iter(scope.iter().filter(|(_, is_header)| !is_header).map(|(at, _)| *at));
-        let mut active = Vec::from_iter(candidates.iter().copied().filter(|at| self.is_active(line_at(*at))));
+        let mut lines = split_lines(before);
+        let end = choose_line_end(&lines);
+        let section_lines = self.find_section_lines(&lines);
+        let mut candidates = section_lines.iter().copied().filter(|at| self.read_header(lines[*at]).is_none());
+        let mut active = Vec::from_iter(candidates.clone().filter(|at| self.is_active(lines[*at])));
         if !self.present() {
             return Ok(join_lines_except(&lines, &active, end));
         }
 
-        let place = active.pop().or_else(|| candidates.into_iter().rfind(|at| self.is_commented_default(line_at(*at))));
-        let is_same = place.is_some_and(|at| self.is_in_place(line_at(at)));
+        let replaced = active.pop().or_else(|| candidates.rfind(|at| self.is_commented_default(lines[*at])));
         let duplicates = if self.form == SettingForm::Blocks { active } else { Vec::new() };
 
-        let wanted = |indent: &[u8]| Cow::Owned([indent, self.build_line().as_bytes(), end].concat());
-        let last = scope.iter().rev().find(|(at, _)| !line_at(*at).trim_ascii().is_empty()).map(|(at, _)| at + 1);
-        match (place, &self.section) {
-            _ if is_same => {}
-            (Some(at), _) => {
-                if let Some(line) = lines.get_mut(at) {
-                    let indent = line.iter().take_while(|byte| matches!(byte, b' ' | b'\t')).count();
-                    *line = wanted(line.get(..indent).unwrap_or_default());
-                }
-            }
-            (None, Some(section)) if scope.is_empty() => {
+        let indent = Vec::from_iter(replaced.iter().flat_map(|at| lines[*at]).copied().take_while(is_blank));
+        let new_line = [indent.as_slice(), self.build_line().as_bytes(), end].concat();
+        let header = self.section.as_ref().map(|section| [self.build_header(section).as_bytes(), end].concat());
+        match (replaced, &header) {
+            (Some(at), _) if self.has_wanted_value(lines[at]) => {}
+            (Some(at), _) => lines[at] = &new_line,
+            (None, Some(header)) if section_lines.is_empty() => {
                 if lines.last().is_some_and(|line| !line.trim_ascii().is_empty()) {
-                    lines.push(Cow::Borrowed(end));
+                    lines.push(end);
                 }
-                lines.push(Cow::Owned([self.build_header(section).as_bytes(), end].concat()));
-                lines.push(wanted(b""));
+                lines.extend([header.as_slice(), &new_line]);
             }
-            (None, _) => lines.insert(last.unwrap_or(0), wanted(b"")),
+            (None, _) => {
+                let last_filled = section_lines.iter().rfind(|at| !lines[**at].trim_ascii().is_empty());
+                lines.insert(last_filled.map_or(0, |at| at + 1), &new_line);
+            }
         }
         Ok(join_lines_except(&lines, &duplicates, end))
     }
 
-    fn title(&self) -> String {
-        let (path, key) = (&self.edit.path, &self.key);
-        if self.present() { format!("set {key} in {path}") } else { format!("remove {key} from {path}") }
+    fn title(&self, path: &str) -> String {
+        if self.present() { format!("set {} in {path}", self.key) } else { format!("remove {} from {path}", self.key) }
+    }
+
+    fn add_wanted(&self, wanted: &mut PlainValue) {
+        wanted.set("ensure", self.ensure.word());
+        wanted.set("key", &self.key);
+        self.section.add_to(wanted, "section");
+        if self.present() {
+            wanted.set("value", &self.value);
+        }
     }
 
     fn present(&self) -> bool {
@@ -347,7 +320,7 @@ impl ContentRewrite for SettingResource {
         })
     }
 
-    fn describe_open_line(&self) -> Option<(String, String)> {
+    fn describe_undecided_line(&self) -> Option<(String, String)> {
         self.follows_file.then(|| (self.build_line(), format!("{} … {}", self.key, self.value)))
     }
 
@@ -356,18 +329,19 @@ impl ContentRewrite for SettingResource {
     }
 
     fn describe_search(&self) -> Vec<(&'static str, String)> {
-        let section = self.section.iter().filter(|_| !self.present()).map(|section| ("section", section.clone()));
-        section
-            .chain((self.follows_file && self.present()).then(|| ("separator", "as in the file".to_owned())))
-            .collect()
+        match &self.section {
+            Some(section) if !self.present() => vec![("section", section.clone())],
+            _ if self.present() && self.follows_file => vec![("separator", "as in the file".to_owned())],
+            _ => Vec::new(),
+        }
     }
 
-    fn deferred(&self) -> String {
+    fn to_shell_command(&self, path: &str) -> String {
         let section = self.section.as_deref().unwrap_or_default();
         let separator = if self.follows_file { AUTOMATIC } else { &self.separator };
         let arguments =
             [&*self.key, &self.value, section, separator, &self.comment, self.ensure.word(), self.form.word()];
-        format!("with_setting {{path}} {}", shell::join(arguments))
+        format!("with_setting {path} {}", shell::join(arguments))
     }
 }
 

@@ -2,25 +2,27 @@
 
 pub const AUTOMATIC: &str = "auto";
 
-/// The first one wins in a file without settings.
+/// A file without settings gets the first separator.
 const SEPARATORS: [&str; 4] = [" = ", "=", ": ", " "];
 
-/// The weights of the key's own line and of its commented default. Any other setting counts once.
+/// Each setting of the file votes for its separator. The line that sets the key outweighs a commented default of the
+/// key, which outweighs all other settings.
 const OWN_LINE: usize = 1_000_000;
 const COMMENTED_DEFAULT: usize = 1000;
 
-/// A shell takes `KEY = value` for a command.
+/// True for a file that a shell reads. A shell would take `KEY = value` for a command.
 pub fn is_read_by_shell(path: &str) -> bool {
     ["/etc/default/", "/etc/sysconfig/", "/etc/environment"].iter().any(|start| path.starts_with(start))
         || [".env", ".sh"].iter().any(|end| path.ends_with(end))
 }
 
-/// A file with `[sections]` never has a blank separator.
+/// Returns the separator with the most votes. A file with `[sections]` never has a blank separator.
 pub fn find_separator(content: &str, key: &str, comment: &str, has_sections: bool) -> &'static str {
     let weigh = |line: &str| {
         let text = line.trim_start_matches(comment).trim_start();
         let (name, separator) = split_setting(text, key)?;
-        match (name == key, text.len() < line.len()) {
+        let is_commented = text.len() < line.len();
+        match (name == key, is_commented) {
             (true, false) => Some((separator, OWN_LINE)),
             (true, true) if separator.contains('=') => Some((separator, COMMENTED_DEFAULT)),
             (_, true) => None,

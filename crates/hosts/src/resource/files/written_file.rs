@@ -1,4 +1,5 @@
-//! Files that a node writes together: an operation for each would cost it ten programs and a round trip.
+//! Recognises operations that only write a file or create a folder, so that a node can run many of them as one script.
+//! On its own, each would start about ten programs and cost a round trip.
 
 use crate::resource::shared::path::{ContentDetail, PathState, parent_folder, request_path};
 use crate::resource::shared::{ActionCode, Facts, FileContent, FileUpload, OperationAction, OperationVerb};
@@ -15,7 +16,7 @@ pub struct WrittenFile<'a> {
     /// `OWNER GROUP MODE`, quoted for sh.
     pub access: &'a str,
     pub content: &'a [u8],
-    /// The file exists already.
+    /// True if the file exists already.
     pub is_changed: bool,
 }
 
@@ -51,16 +52,13 @@ pub struct NewEntry<'a> {
 
 impl<'a> NewEntry<'a> {
     pub fn read(verb: OperationVerb, action: &'a OperationAction) -> Option<NewEntry<'a>> {
-        match (verb, &action.code, action.uploads.as_slice()) {
-            (
-                OperationVerb::Create,
-                ActionCode::WriteFile { path, access },
-                [FileUpload { content: FileContent::Bytes(bytes), .. }],
-            ) => Some(NewEntry { path, access, content: Some(bytes) }),
-            // A user other than root can neither fill nor move a folder without all rights of its owner.
-            (OperationVerb::Create, ActionCode::MakeDirectory { path, access }, [])
-                if access.chars().nth_back(2) == Some('7') =>
-            {
+        match (&action.code, action.uploads.as_slice()) {
+            _ if verb != OperationVerb::Create => None,
+            (ActionCode::WriteFile { path, access }, [FileUpload { content: FileContent::Bytes(bytes), .. }]) => {
+                Some(NewEntry { path, access, content: Some(bytes) })
+            }
+            // A user other than root can fill and move a folder only if the owner's digit of its mode is 7.
+            (ActionCode::MakeDirectory { path, access }, []) if access.chars().nth_back(2) == Some('7') => {
                 Some(NewEntry { path, access, content: None })
             }
             _ => None,
@@ -71,7 +69,7 @@ impl<'a> NewEntry<'a> {
         parent_folder(self.path)
     }
 
-    /// Its path from a folder above it.
+    /// The path of the entry, relative to `folder`.
     pub fn name_below(&self, folder: &str) -> &'a str {
         self.path.strip_prefix(folder).unwrap_or(self.path).trim_start_matches('/')
     }
@@ -79,7 +77,7 @@ impl<'a> NewEntry<'a> {
 
 /// True if the facts say that the path of `folder` contains no symlink.
 pub fn is_plain_folder(facts: &Facts, folder: &str) -> bool {
-    facts.read::<PathState>(&request_path(folder, ContentDetail::Nothing)).is_ok_and(|found| found.real.is_none())
+    facts.read::<PathState>(&request_path(folder, ContentDetail::Nothing)).is_ok_and(|state| state.real.is_none())
 }
 
 /// The line that creates the private folder `staging` in `folder`, and changes to it.
@@ -97,8 +95,7 @@ pub fn build_writing_script(files: &[WrittenFile<'_>], staging: &str) -> String 
         let function = if file.is_changed { "changed_file" } else { "new_file" };
         script.push_str(&format!("{function} {} {}\n", file.name, shell::quote_for_printf(file.content)));
     }
-    let sums: Vec<String> =
-        files.iter().map(|file| format!("{}  {}", digest::sha256(file.content), file.name)).collect();
+    let sums = Vec::from_iter(files.iter().map(|file| format!("{}  {}", digest::sha256(file.content), file.name)));
     let names: Vec<&str> = files.iter().map(|file| file.name).collect();
     script.push_str(&format!("put_files '{}' {} {}\n", sums.join("\n"), first.access, names.join(" ")));
     script

@@ -7,7 +7,7 @@ use crate::resource::shared::{FactRequest, Fields, non_empty};
 pub struct DeviceFact {
     /// Whether the node can make a filesystem of the wanted type.
     pub tool: ToolState,
-    /// For swap: the bytes that a file at this path can have; empty if its folder is missing.
+    /// For swap: the largest size in bytes that a file at this path can have; empty if its folder is missing.
     pub room: String,
     #[field(flatten)]
     pub device: Device,
@@ -25,15 +25,15 @@ pub enum Device {
 
 #[derive(Clone, Default, Fields)]
 pub struct DeviceContent {
-    /// In words; empty if it is empty.
+    /// What the device holds, in words such as "a filesystem of type ext4"; empty for an empty device.
     pub holds: String,
     #[field(name = "type")]
     pub kind: String,
     pub label: String,
     pub uuid: String,
-    /// The bytes of a file; empty for a block device.
+    /// The size of a file in bytes; empty for a block device.
     pub size: String,
-    /// The bytes of a block device.
+    /// The size of a block device in bytes.
     pub capacity: u64,
     /// `DEVICE LABEL` of each other device that /etc/fstab finds by its label.
     pub other_labels: Vec<String>,

@@ -45,7 +45,7 @@ enum FilesystemType {
 }
 
 impl FilesystemType {
-    /// The bytes of its longest label, and the package of its tools.
+    /// Returns the longest label in bytes, and the package that has the `mkfs` for this type.
     fn label_limit_and_package(self) -> (usize, &'static str) {
         match self {
             FilesystemType::Ext4 | FilesystemType::Ext3 | FilesystemType::Ext2 => (16, "e2fsprogs"),
@@ -56,7 +56,7 @@ impl FilesystemType {
     }
 }
 
-/// It suggests no similar word, since that would be another filesystem.
+/// Reads `type`. Unlike other choices, it has no "did you mean", since a similar word is a different filesystem.
 fn read_type(given: &GivenAttribute<'_>) -> Result<FilesystemType, Problem> {
     let word = given.text()?;
     FilesystemType::from_word(&word).ok_or_else(|| {
@@ -159,8 +159,7 @@ impl FilesystemResource {
         request_device(self.name(), self.attributes.kind.word())
     }
 
-    /// # Errors
-    /// /etc/fstab finds another device by the label. This device would take its place.
+    /// Fails if /etc/fstab finds another device by the wanted label, since this device would take its place.
     fn check_label_is_free(&self, other_labels: &[String]) -> Result<(), Problem> {
         let mut others = other_labels.iter().filter_map(|line| line.split_once(' '));
         let Some((device, label)) = others.find(|(_, label)| Some(*label) == self.attributes.label.as_deref()) else {
@@ -170,15 +169,15 @@ impl FilesystemResource {
         Err(problem.help(format!("{USE_STABLE_NAME}, or choose another label")))
     }
 
-    fn change_label(&self, found: &str) -> Option<ResourceChange> {
-        let wanted = self.attributes.label.as_deref().filter(|label| *label != found)?;
+    fn change_label(&self, old_label: &str) -> Option<ResourceChange> {
+        let wanted = self.attributes.label.as_deref().filter(|label| *label != old_label)?;
         let set_label =
             |label| OperationAction::call("filesystem_label", [self.name(), self.attributes.kind.word(), label]);
         Some(ResourceChange {
             title: format!("label {}", self.name()),
-            diff: ResourceDiff::of("label", Some(found), Some(wanted)),
+            diff: ResourceDiff::of("label", Some(old_label), Some(wanted)),
             action: set_label(wanted),
-            undo: Undo::runs(set_label(found).to_script()),
+            undo: Undo::runs(set_label(old_label).to_script()),
             ..ResourceChange::default()
         })
     }

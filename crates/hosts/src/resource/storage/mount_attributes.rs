@@ -1,7 +1,8 @@
 //! The attributes of a `mount`, and its line of /etc/fstab.
 
+use super::device_fact::request_device;
 use super::mount_source::escape_fstab;
-use crate::resource::shared::{Attributes, Choice, GivenAttribute, ResourceAttributes};
+use crate::resource::shared::{Attributes, Choice, FactRequest, GivenAttribute, ResourceAttributes};
 use suil_base::core::Problem;
 
 #[derive(Attributes)]
@@ -15,7 +16,7 @@ pub struct MountAttributes {
     #[attribute(name = "type", required, read = GivenAttribute::line)]
     pub kind: Option<String>,
     /// The mount options, separated by commas.
-    #[attribute(default = OPTIONS, read = GivenAttribute::line)]
+    #[attribute(default = DEFAULT_OPTIONS, read = GivenAttribute::line)]
     pub options: Option<String>,
     /// The fifth field of `/etc/fstab`, for the program `dump`.
     #[attribute(default = "0")]
@@ -33,7 +34,7 @@ pub struct MountAttributes {
     pub hide_files: Option<bool>,
 }
 
-const OPTIONS: &str = "defaults";
+const DEFAULT_OPTIONS: &str = "defaults";
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 pub enum MountEnsure {
@@ -44,7 +45,19 @@ pub enum MountEnsure {
 }
 
 impl MountAttributes {
-    /// Empty if the mount is absent.
+    /// With `by_uuid`, returns the request for the device whose UUID goes into /etc/fstab.
+    pub fn request_uuid(&self, from: &ResourceAttributes<'_>) -> Result<Option<FactRequest>, Problem> {
+        match (&self.source, &self.kind) {
+            _ if !self.by_uuid => Ok(None),
+            (Some(source), Some(kind)) if source.starts_with('/') => Ok(Some(request_device(source, kind))),
+            _ => Err(from
+                .attribute_problem("by_uuid", "needs the path of a device as `source`")
+                .about_attribute("source")
+                .expected("expected `/dev/…`")),
+        }
+    }
+
+    /// Returns the line of /etc/fstab for the mount point `point`; empty if the mount is absent.
     pub fn format_line(&self, from: &ResourceAttributes<'_>, point: &str) -> Result<String, Problem> {
         if self.ensure == MountEnsure::Absent {
             return Ok(String::new());
@@ -57,9 +70,9 @@ impl MountAttributes {
         };
         let source = to_word("source", self.source.as_deref())?;
         let kind = to_word("type", self.kind.as_deref())?;
-        let options = to_word("options", self.options.as_deref().or(Some(OPTIONS)))?;
+        let options = to_word("options", self.options.as_deref().or(Some(DEFAULT_OPTIONS)))?;
 
-        // It would begin a comment.
+        // A `#` at the start would turn the line into a comment.
         let source = source.strip_prefix('#').map_or(source.clone(), |rest| format!("\\043{rest}"));
         Ok(format!("{source} {} {kind} {options} {} {}", escape_fstab(point), self.dump, self.pass))
     }

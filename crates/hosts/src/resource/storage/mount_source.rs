@@ -1,21 +1,21 @@
-//! Compares the source in a line of /etc/fstab with the current mount.
+//! Reads and writes lines of /etc/fstab, and compares such a line with what is mounted now.
 
-use crate::resource::shared::{Fields, non_empty};
+use crate::resource::shared::{Choice, Fields, non_empty, path};
 
 /// What a node says about a mount point.
 #[derive(Clone, Default, Fields)]
 pub struct MountFact {
-    /// The words of the current mount, as in /etc/fstab; empty if nothing is mounted.
+    /// The current mount, written like a line of /etc/fstab; empty if nothing is mounted.
     pub now: String,
     /// The part of the filesystem that is mounted.
     pub root: String,
     /// Whether the wanted device or folder is mounted; `None` for another kind of source.
     pub same: Option<bool>,
-    /// Its line of /etc/fstab.
+    /// The line that /etc/fstab has for the mount point; empty if it has none.
     pub saved: String,
-    /// The first names that a new mount would hide.
+    /// The first few files in the folder, which a new mount would hide.
     pub hides: String,
-    /// True if the keys of the login user are below it.
+    /// True if the SSH keys of the login user are below the mount point.
     pub login: bool,
     /// Why the kernel refuses the saved line.
     pub refused: String,
@@ -28,7 +28,7 @@ impl MountFact {
 
     /// For a diff: `/dev/sda1`, or `/dev/sda1[/srv/old]` for a part of it.
     pub fn describe_source(&self) -> String {
-        let source = unescape_fstab(MountWords::parse(&self.now).source);
+        let source = unescape_fstab(FstabEntry::parse(&self.now).source);
         match self.root.as_str() {
             "" | "/" => source,
             root => format!("{source}[{}]", unescape_fstab(root)),
@@ -36,27 +36,35 @@ impl MountFact {
     }
 }
 
-/// The words of a line of /etc/fstab, or the same words for a current mount.
+/// How the node checks whether a source is the one that is mounted.
+#[derive(Clone, Copy, PartialEq, Eq, Choice)]
+pub enum SourceKind {
+    Bind,
+    Device,
+    /// The node cannot check this source, for example an NFS export.
+    #[choice(word = "-")]
+    Other,
+}
+
+/// The fields of a line of /etc/fstab or /proc/mounts, still escaped.
 #[derive(Clone, Copy, Default)]
-pub struct MountWords<'a> {
+pub struct FstabEntry<'a> {
     pub source: &'a str,
     pub kind: &'a str,
     pub options: &'a str,
 }
 
-impl<'a> MountWords<'a> {
-    pub fn parse(line: &'a str) -> MountWords<'a> {
-        let mut words = line.split_whitespace();
-        let source = words.next().unwrap_or_default();
-        let mut rest = words.skip(1);
-        MountWords { source, kind: rest.next().unwrap_or_default(), options: rest.next().unwrap_or_default() }
+impl<'a> FstabEntry<'a> {
+    pub fn parse(line: &'a str) -> FstabEntry<'a> {
+        let field = |index| line.split_whitespace().nth(index).unwrap_or_default();
+        FstabEntry { source: field(0), kind: field(2), options: field(3) }
     }
 
     pub fn has_option(&self, name: &str) -> bool {
         self.options.split(',').any(|option| option == name)
     }
 
-    /// True if the machine also starts if this line fails.
+    /// True if the machine still boots when this mount fails.
     pub fn is_optional(&self) -> bool {
         ["nofail", "noauto", "_netdev", "x-systemd.automount"].iter().any(|option| self.has_option(option))
     }
@@ -69,34 +77,33 @@ impl<'a> MountWords<'a> {
         paths.filter(|path| path.starts_with('/')).map(unescape_fstab).collect()
     }
 
-    /// How the node compares the source with the current mount, and the path of the source.
-    pub fn comparison(&self) -> (&'static str, String) {
-        if self.has_option("bind") || self.has_option("rbind") {
-            return ("bind", unescape_fstab(self.source));
-        }
+    pub fn is_bind(&self) -> bool {
+        self.has_option("bind") || self.has_option("rbind")
+    }
+
+    /// True for an overlay with `folder` as a layer. Mounted on that folder, it still shows the folder's files.
+    pub fn is_overlay_of(&self, folder: &str) -> bool {
+        self.kind == "overlay" && self.options.split([',', '=', ':']).any(|word| word == folder)
+    }
+
+    /// Returns the kind of the source and its path on the node, such as `/dev/disk/by-uuid/12` for `UUID=12`.
+    pub fn locate_source(&self) -> (SourceKind, String) {
         let source = unescape_fstab(self.source);
-        let tag = source.split_once('=').and_then(|(tag, value)| {
-            let folder = match tag {
-                "UUID" => "by-uuid",
-                "LABEL" => "by-label",
-                "PARTUUID" => "by-partuuid",
-                "PARTLABEL" => "by-partlabel",
-                _ => return None,
-            };
-            Some(format!("/dev/disk/{folder}/{}", encode_device_name(value.trim_matches('"'))))
-        });
-        match tag {
-            Some(device) => ("device", device),
-            None if source.starts_with("/dev/") || (source.starts_with('/') && self.has_option("loop")) => {
-                ("device", source)
+        let is_image = source.starts_with('/') && self.has_option("loop");
+        match source.split_once('=') {
+            _ if self.is_bind() => (SourceKind::Bind, source),
+            Some((tag @ ("UUID" | "LABEL" | "PARTUUID" | "PARTLABEL"), value)) => {
+                let name = String::from_iter(value.trim_matches('"').chars().map(encode_for_udev));
+                (SourceKind::Device, format!("/dev/disk/by-{}/{name}", tag.to_lowercase()))
             }
-            None => ("-", String::new()),
+            _ if source.starts_with("/dev/") || is_image => (SourceKind::Device, source),
+            _ => (SourceKind::Other, String::new()),
         }
     }
 
     /// True if the mounted source is not the one in this line.
     pub fn differs_from_mounted(&self, fact: &MountFact) -> bool {
-        let now = MountWords::parse(&fact.now);
+        let now = FstabEntry::parse(&fact.now);
         // If systemd mounts the path on demand, it uses the new line of /etc/fstab.
         if now.source.is_empty() || now.kind == "autofs" {
             return false;
@@ -105,49 +112,40 @@ impl<'a> MountWords<'a> {
             return !is_same || self.is_other_subvolume(fact);
         }
 
-        let is_shared = |kind: &str| kind.starts_with("nfs") || ["cifs", "smb3"].contains(&kind);
-        if is_shared(self.kind) {
-            return !is_shared(now.kind) || self.source.trim_end_matches('/') != now.source.trim_end_matches('/');
+        let is_network = |kind: &str| kind.starts_with("nfs") || ["cifs", "smb3"].contains(&kind);
+        if is_network(self.kind) {
+            return !is_network(now.kind) || self.source.trim_end_matches('/') != now.source.trim_end_matches('/');
         }
         if ["tmpfs", "ramfs"].contains(&self.kind) {
             return now.kind != self.kind;
         }
-        // For other file systems, the kernel may show the same source in another way. So it counts as different only if
-        // the earlier line of /etc/fstab had another one, too.
-        let saved = non_empty(&fact.saved).map(MountWords::parse);
+        // For other filesystems, the kernel may spell the same source differently. The source is therefore taken as
+        // changed only if the saved line of /etc/fstab has another source, too.
+        let saved = non_empty(&fact.saved).map(FstabEntry::parse);
         self.source != now.source && saved.is_some_and(|saved| saved.source != self.source)
     }
 
     /// A remount does not change the subvolume of btrfs.
     fn is_other_subvolume(&self, fact: &MountFact) -> bool {
-        let wanted = self.options.split(',').filter_map(|option| option.strip_prefix("subvol=")).next_back();
-        match (wanted, non_empty(&fact.root)) {
-            (Some(wanted), Some(root)) if self.kind == "btrfs" => wanted.trim_matches('/') != root.trim_matches('/'),
-            _ => false,
-        }
+        let wanted = self.options.rsplit(',').find_map(|option| option.strip_prefix("subvol="));
+        let differs = wanted.is_some_and(|wanted| wanted.trim_matches('/') != fact.root.trim_matches('/'));
+        self.kind == "btrfs" && !fact.root.is_empty() && differs
     }
 
     /// Options of this line that the mount lacks. Only options that the kernel reports for every mount are compared.
     pub fn missing_options(&self, fact: &MountFact) -> Vec<&'static str> {
-        const FLAGS: &[(&str, &str)] = &[
-            ("ro", "rw"),
-            ("noexec", "exec"),
-            ("nosuid", "suid"),
-            ("nodev", "dev"),
-            ("noatime", "atime"),
-            ("nodiratime", "diratime"),
-        ];
-        let now = MountWords::parse(&fact.now);
+        let now = FstabEntry::parse(&fact.now);
         if now.source.is_empty() || now.kind == "autofs" || now.kind.starts_with("fuse") {
             return Vec::new();
         }
-        let is_wanted = |(set, clear): &&(&str, &str)| {
-            let last =
-                self.options.split(',').rfind(|option| option == set || option == clear || *option == "defaults");
-            last == Some(*set)
+
+        // A later option overrides an earlier one: `exec` and `defaults` cancel `noexec`, and `rw` cancels `ro`.
+        let is_wanted = |flag: &str| {
+            let opposite = flag.strip_prefix("no").unwrap_or("rw");
+            self.options.split(',').rfind(|option| [flag, opposite, "defaults"].contains(option)) == Some(flag)
         };
-        let missing = FLAGS.iter().filter(is_wanted).filter(|(set, _)| !now.has_option(set));
-        missing.map(|(set, _)| *set).collect()
+        let flags = ["ro", "noexec", "nosuid", "nodev", "noatime", "nodiratime"];
+        flags.into_iter().filter(|flag| is_wanted(flag) && !now.has_option(flag)).collect()
     }
 }
 
@@ -157,55 +155,46 @@ pub fn is_unstable_name(device: &str) -> bool {
     ["sd", "vd", "xvd", "hd", "nvme", "mmcblk", "dm-", "loop"].iter().any(|start| name.starts_with(start))
 }
 
-/// The help for a name that has passed to another disk.
+/// The advice for a device for which [`is_unstable_name`] is true.
 pub const USE_STABLE_NAME: &str = "disks can change their names at boot: name the disk as in /dev/disk/by-id";
 
 /// Escapes a word as in /etc/fstab and /proc/mounts.
 pub fn escape_fstab(word: &str) -> String {
-    word.chars()
-        .map(|c| match c {
-            ' ' => "\\040".to_owned(),
-            '\t' => "\\011".to_owned(),
-            '\n' => "\\012".to_owned(),
-            '\\' => "\\134".to_owned(),
-            c => c.to_string(),
-        })
-        .collect()
+    word.replace('\\', "\\134").replace(' ', "\\040").replace('\t', "\\011").replace('\n', "\\012")
+}
+
+/// Returns the line with single spaces, and with the two numbers at its end, which /etc/fstab may omit.
+pub fn normalize_fstab(line: &str) -> String {
+    let mut fields: Vec<&str> = line.split_whitespace().collect();
+    if fields.len() >= 4 {
+        fields.resize(fields.len().max(6), "0");
+    }
+    fields.join(" ")
 }
 
 /// True if a line of /etc/fstab names `folder`, or a path in it.
 pub fn names_path(line: &str, folder: &str) -> bool {
-    line.split([' ', ',', '=']).any(|word| crate::resource::shared::path::is_below(&unescape_fstab(word), folder))
+    line.split([' ', ',', '=']).any(|word| path::is_below(&unescape_fstab(word), folder))
 }
 
 /// Reverses [`escape_fstab`].
 pub fn unescape_fstab(word: &str) -> String {
     let mut parts = word.split('\\');
-    let mut out = parts.next().unwrap_or_default().to_owned();
+    let mut text = parts.next().unwrap_or_default().to_owned();
     for part in parts {
-        let code = part.get(..3).and_then(|digits| u8::from_str_radix(digits, 8).ok()).filter(u8::is_ascii);
-        match code {
-            Some(code) => {
-                out.push(char::from(code));
-                out.push_str(part.get(3..).unwrap_or_default());
-            }
-            None => {
-                out.push('\\');
-                out.push_str(part);
-            }
+        let (digits, after_digits) = part.split_at_checked(3).unwrap_or_default();
+        match u8::from_str_radix(digits, 8) {
+            Ok(code) if code.is_ascii() => text += &format!("{}{after_digits}", char::from(code)),
+            _ => text += &format!("\\{part}"),
         }
     }
-    out
+    text
 }
 
-/// The label in the name of the device file that udev creates.
-fn encode_device_name(name: &str) -> String {
-    name.chars()
-        .map(|c| match c {
-            c if c.is_ascii_alphanumeric() || "#+-.:=@_".contains(c) || !c.is_ascii() => c.to_string(),
-            c => format!("\\x{:02x}", u32::from(c)),
-        })
-        .collect()
+/// Spells a character of a label as udev does in /dev/disk, for example `\x20` for a space.
+fn encode_for_udev(c: char) -> String {
+    let is_plain = c.is_ascii_alphanumeric() || "#+-.:=@_".contains(c) || !c.is_ascii();
+    if is_plain { c.to_string() } else { format!("\\x{:02x}", u32::from(c)) }
 }
 
 #[cfg(test)]
@@ -230,7 +219,8 @@ mod tests {
             ("/srv/a /p fuse.bindfs defaults 0 0", "-", ""),
             ("nas:/vol /p nfs ro 0 0", "-", ""),
         ] {
-            assert_eq!(MountWords::parse(line).comparison(), (how, path.to_owned()), "{line}");
+            let (kind, source) = FstabEntry::parse(line).locate_source();
+            assert_eq!((kind.word(), source.as_str()), (how, path), "{line}");
         }
     }
 
@@ -251,14 +241,14 @@ mod tests {
             ("nas:/b /p nfs ro", "", "", "nas:/a /p nfs ro", false),
         ] {
             let fact = read([("now", now), ("same", same), ("saved", saved)]);
-            assert_eq!(MountWords::parse(line).differs_from_mounted(&fact), differs, "{line}, {now}");
+            assert_eq!(FstabEntry::parse(line).differs_from_mounted(&fact), differs, "{line}, {now}");
         }
     }
 
     #[test]
     fn a_subvolume_is_a_part_of_the_source() {
         let fact = |root| read([("now", "/dev/sda1 /p btrfs rw"), ("same", "yes"), ("root", root)]);
-        let line = MountWords::parse("/dev/sda1 /p btrfs noatime,subvol=@home 0 0");
+        let line = FstabEntry::parse("/dev/sda1 /p btrfs noatime,subvol=@home 0 0");
         assert!(line.differs_from_mounted(&fact("/@")));
         assert!(!line.differs_from_mounted(&fact("/@home")));
     }
@@ -274,7 +264,7 @@ mod tests {
             let now = format!("tmpfs /p tmpfs {now}");
             let line = format!("tmpfs /p tmpfs {options} 0 0");
             let fact = read([("now", now.as_str())]);
-            assert_eq!(MountWords::parse(&line).missing_options(&fact), missing, "{options}");
+            assert_eq!(FstabEntry::parse(&line).missing_options(&fact), missing, "{options}");
         }
     }
 

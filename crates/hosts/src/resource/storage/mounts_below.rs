@@ -1,4 +1,5 @@
-//! The points and sources of mounts in a folder, which forbid its removal. `remove_folder` on the node checks again.
+//! Finds the mount points and the sources of mounts inside a folder, so that suil does not delete or change files on
+//! another filesystem by accident. The shell function `remove_folder` checks again on the node.
 
 use super::mount::find_fstab_entry;
 use super::mount_attributes::MountEnsure;
@@ -16,11 +17,11 @@ const UNMOUNT: &str = "unmount it on the node, or declare its mount() with `ensu
 struct MountsFact {
     /// The folder without symlinks; `None` if it does not exist.
     real: Option<String>,
-    /// The mount points at or below it.
+    /// The mount points at or below the folder.
     mounts: Vec<String>,
-    /// Two lines for each path in it that a mount shows: the path, and the mount point.
+    /// Two lines for each path in the folder that is the source of a mount: the path, then the mount point.
     sources: Option<Vec<String>>,
-    /// For a home: why it does not belong to its user alone; may be empty.
+    /// For a home folder: the reason why it does not belong to its user alone; may be empty.
     shared: Option<String>,
 }
 
@@ -37,9 +38,9 @@ pub fn request_home_mounts(user: &str, new_home: Option<&str>) -> FactRequest {
 /// The mount points of one folder after the earlier operations of a plan.
 pub struct MountsBelow<'a> {
     resource: &'a dyn Resource,
-    /// They begin with the folder as the data names it.
+    /// The mount points, spelled with the declared path of the folder even if that path has symlinks.
     points: BTreeSet<String>,
-    /// The paths in the folder that a mount shows, each with the mount point.
+    /// The paths in the folder that are the source of a mount, each with its mount point.
     sources: Vec<(String, String)>,
 }
 
@@ -54,22 +55,23 @@ impl<'a> MountsBelow<'a> {
     ) -> Result<MountsBelow<'a>, Problem> {
         let fact: MountsFact = facts.require(resource, request)?;
         let real = fact.real.unwrap_or_else(|| folder.to_owned());
-        let rename = |point: &str| match point.strip_prefix(&real).filter(|_| is_below(point, &real)) {
-            Some(rest) => format!("{folder}{rest}"),
-            None => point.to_owned(),
+        let respell = |point: &str| match point.strip_prefix(&real) {
+            Some(inside) if is_below(point, &real) => format!("{folder}{inside}"),
+            _ => point.to_owned(),
         };
 
-        let mut points = BTreeSet::from_iter(fact.mounts.iter().map(|point| rename(point)));
+        let mut points = BTreeSet::from_iter(fact.mounts.iter().map(|point| respell(point)));
         let source_lines = fact.sources.unwrap_or_default();
         let mut sources =
-            Vec::from_iter(source_lines.as_chunks().0.iter().map(|[path, point]| (rename(path), rename(point))));
+            Vec::from_iter(source_lines.as_chunks().0.iter().map(|[path, point]| (respell(path), respell(point))));
 
+        // Apply the mounts that come earlier in the plan.
         for earlier in &effects.settled {
-            let Some((words, ensure)) = find_fstab_entry(&**earlier) else { continue };
-            let point = rename(earlier.name());
+            let Some((entry, ensure)) = find_fstab_entry(&**earlier) else { continue };
+            let point = respell(earlier.name());
             sources.retain(|(_, other)| *other != point || ensure == MountEnsure::Present);
 
-            let needed = words.list_source_paths().into_iter().map(|path| rename(&path));
+            let needed = entry.list_source_paths().into_iter().map(|path| respell(&path));
             sources.extend(needed.filter(|path| is_below(path, folder)).map(|path| (path, point.clone())));
             match ensure {
                 MountEnsure::Absent => points.remove(&point),
@@ -80,16 +82,14 @@ impl<'a> MountsBelow<'a> {
         Ok(MountsBelow { resource, points, sources })
     }
 
-    /// # Errors
-    /// The folder has a mount point for which `is_affected` is true.
+    /// Fails if the folder has a mount point for which `is_affected` is true.
     pub fn reject(&self, is_affected: impl Fn(&str) -> bool) -> Result<(), Problem> {
         let Some(point) = self.points.iter().find(|point| is_affected(point)) else { return Ok(()) };
         let expected = "expected a folder without mount points, since their files would be changed or removed, too";
         Err(self.resource.problem(&format!("{point} is a mount point")).expected(expected).help(UNMOUNT))
     }
 
-    /// # Errors
-    /// A path for which `is_removed` is true is a mount point or the source of a mount.
+    /// Fails if a path for which `is_removed` is true is a mount point or the source of a mount.
     pub fn reject_removal(&self, is_removed: impl Fn(&str) -> bool) -> Result<(), Problem> {
         self.reject(&is_removed)?;
         let Some((source, point)) = self.sources.iter().find(|(source, _)| is_removed(source)) else { return Ok(()) };
@@ -98,8 +98,7 @@ impl<'a> MountsBelow<'a> {
     }
 }
 
-/// # Errors
-/// The point or the source of a mount is at or below the folder that `resource` is named after.
+/// Fails if a mount point or the source of a mount is at or below the folder that `resource` is named after.
 pub fn reject_mounts(resource: &dyn Resource, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
     let folder = resource.name();
     MountsBelow::read(resource, folder, &request_mounts(folder), facts, effects)?.reject_removal(|_| true)
@@ -110,18 +109,15 @@ pub fn request_inner_mounts(folder: &str) -> FactRequest {
     request_mounts(&format!("{folder}/"))
 }
 
-/// # Errors
-/// A mount point is in the folder of `resource`. The folder itself may be one.
+/// Fails if a mount point is inside the folder of `resource`. The folder itself may be a mount point.
 pub fn reject_inner_mounts(resource: &dyn Resource, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
     let folder = resource.name();
     let mounts = MountsBelow::read(resource, folder, &request_inner_mounts(folder), facts, effects)?;
     mounts.reject(|point| point != folder)
 }
 
-/// Checks that `home` can be moved to `new_home`, or else be removed.
-///
-/// # Errors
-/// It has a mount point, or it would be removed and is not that of this user alone.
+/// Checks that `home` can be moved to `new_home`, or removed if there is no `new_home`. It must contain no mount, and a
+/// home that others share is never removed.
 pub fn check_leaving_home(
     user: &dyn Resource,
     home: &str,

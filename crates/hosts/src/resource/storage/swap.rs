@@ -1,8 +1,8 @@
-//! Swap: a `mount` without a path. It has a line in /etc/fstab, and the kernel may or may not use it now.
+//! A `mount` with `type = "swap"`: keeps the line of /etc/fstab, and turns the swap on or off. Unlike the kind `swap`,
+//! it does not create the swap area.
 
 use super::mount_attributes::{MountAttributes, MountEnsure};
-use super::mount_source;
-use super::mount_source::{MountWords, escape_fstab, unescape_fstab};
+use super::mount_source::{self, FstabEntry, SourceKind, escape_fstab, unescape_fstab};
 use crate::impl_declared;
 use crate::resource::shared::*;
 use suil_base::core::shell;
@@ -12,16 +12,16 @@ pub struct SwapResource {
     common: CommonAttributes,
     /// The source as written in /etc/fstab.
     source: String,
-    /// The line of /etc/fstab; empty if it is absent.
+    /// The wanted line of /etc/fstab; empty if the swap is absent.
     pub line: String,
     pub ensure: MountEnsure,
 }
 
 #[derive(Fields)]
 pub struct SwapFact {
-    /// True if the kernel uses it.
+    /// True if the kernel uses the swap now.
     pub now: bool,
-    /// Its line of /etc/fstab.
+    /// The line that /etc/fstab has for the swap; empty if it has none.
     pub saved: String,
 }
 
@@ -64,8 +64,8 @@ impl Resource for SwapResource {
         let (saved, wanted) = (non_empty(&fact.saved), non_empty(&self.line));
         let is_wanted = wanted.is_some();
 
-        // The path and the two numbers have no meaning for swap.
-        let read_options = |line| MountWords::parse(line).options;
+        // Only the options are compared, because the path and the two numbers have no meaning for swap.
+        let read_options = |line| FstabEntry::parse(line).options;
         let mut diff = ResourceDiff::default();
         if saved.map(read_options) != wanted.map(read_options) {
             diff.add("/etc/fstab", saved, wanted);
@@ -114,7 +114,7 @@ impl SwapResource {
 
     /// The path of the device or the file.
     fn device(&self) -> String {
-        let (how, device) = MountWords { source: &self.source, ..MountWords::default() }.comparison();
-        if how == "device" { device } else { unescape_fstab(&self.source) }
+        let (kind, device) = FstabEntry { source: &self.source, ..FstabEntry::default() }.locate_source();
+        if kind == SourceKind::Device { device } else { unescape_fstab(&self.source) }
     }
 }

@@ -46,7 +46,7 @@ struct SwapAreaResource {
     ensure: Ensure,
     /// `None` for a device.
     size: Option<u64>,
-    /// The line of /etc/fstab, and its use by the kernel.
+    /// The `mount` that writes the line of /etc/fstab and turns the swap on.
     mount: Arc<dyn Resource>,
 }
 
@@ -103,7 +103,7 @@ impl Resource for SwapAreaResource {
         if is_swap && (self.size.is_none() || self.size == found_size) {
             let mut changes = self.mount.compare(facts, effects, force)?;
             for change in &mut changes {
-                // Of a device, `--prune` removes only the line.
+                // suil did not create a device, so the new line is what `--prune` may remove later.
                 change.creates = self.size.is_none() && change.verb == OperationVerb::Create;
             }
             return Ok(changes);
@@ -138,7 +138,7 @@ impl SwapAreaResource {
         request_device(self.name(), "swap")
     }
 
-    /// Empty for a device.
+    /// The size in bytes as text; empty for a device.
     fn format_bytes(&self) -> String {
         self.size.map(|size| size.to_string()).unwrap_or_default()
     }
@@ -152,21 +152,20 @@ impl SwapAreaResource {
 
         // An earlier operation may make room, or mount another filesystem there.
         let shortage = self.describe_shortage(fact);
-        if let Some(shortage) = shortage.as_ref().filter(|_| effects.changed.is_empty()) {
+        if effects.changed.is_empty()
+            && let Some(shortage) = &shortage
+        {
             return Err(self.problem(shortage).help("choose a smaller `size`, or free space on the node"));
         }
 
         let (is_new, found_size) = (!fact.has_type("swap"), fact.file_size());
+        let [before, after] = [found_size, self.size].map(|size| size.map(format_size));
         let new_file = (is_missing && is_file).then(|| NodeState::Entry(path.to_owned()));
         Ok(ResourceChange {
             verb: if is_new { OperationVerb::Create } else { OperationVerb::Change },
             creates: is_new,
             title: format!("{} {path}", if is_file { "create the swap file" } else { "format the swap device" }),
-            diff: ResourceDiff::of(
-                "size",
-                found_size.map(format_size).as_deref(),
-                self.size.map(format_size).as_deref(),
-            ),
+            diff: ResourceDiff::of("size", before.as_deref(), after.as_deref()),
             action: OperationAction::call("swap_make", [path, &self.format_bytes()]),
             undo: if is_new { Undo::saves(new_file) } else { self.build_remake(found_size) },
             remarks: Vec::from_iter(shortage.map(|shortage| ("space", format!("{shortage} before this run")))),
@@ -192,18 +191,17 @@ impl SwapAreaResource {
         Undo { states: vec![NodeState::Value("swap", self.name().to_owned())], ..Undo::runs(code) }
     }
 
-    /// `None` if the file fits, or if that is not known.
+    /// Says how much room the swap file lacks; `None` if the file fits, or if the free space is unknown.
     fn describe_shortage(&self, fact: &DeviceFact) -> Option<String> {
         let (size, room) = (self.size?, fact.room.parse::<u64>().ok()?);
         (size > room)
             .then(|| format!("it needs {}, and its filesystem has room for {}", format_size(size), format_size(room)))
     }
 
-    /// # Errors
-    /// The empty device was swap before, so its name may have passed to another disk.
+    /// Fails if /etc/fstab lists the empty device as swap, because its name may have passed to another disk.
     fn check_same_disk(&self, facts: &Facts) -> Result<(), Problem> {
-        let found = self.mount.requests().iter().find_map(|request| facts.read::<SwapFact>(request).ok());
-        if !is_unstable_name(self.name()) || found.is_none_or(|swap| swap.saved.is_empty()) {
+        let swap = self.mount.requests().iter().find_map(|request| facts.read::<SwapFact>(request).ok());
+        if !is_unstable_name(self.name()) || swap.is_none_or(|swap| swap.saved.is_empty()) {
             return Ok(());
         }
         Err(self.problem("/etc/fstab has it as swap, but the device of this name is empty").help(USE_STABLE_NAME))

@@ -52,10 +52,10 @@ struct VolumeResource {
 #[derive(Clone, PartialEq, Eq, Debug)]
 enum VolumeSize {
     Bytes(u64),
-    /// A part of the group.
+    /// A percentage of the volume group.
     Percent(u64),
-    /// All that is free.
-    Rest,
+    /// All the free space of the volume group.
+    AllFree,
 }
 
 impl AttributeValue for VolumeSize {
@@ -63,7 +63,7 @@ impl AttributeValue for VolumeSize {
         let text = given.text()?;
         let size = match text.strip_suffix("%VG") {
             Some(number) => number.parse().ok().filter(|percent| (1..=100).contains(percent)).map(VolumeSize::Percent),
-            None if text == "100%FREE" => Some(VolumeSize::Rest),
+            None if text == "100%FREE" => Some(VolumeSize::AllFree),
             None => parse_size(&text).map(VolumeSize::Bytes),
         };
         let expected = "expected a size such as `20G`, `50%VG` or `100%FREE`";
@@ -76,7 +76,7 @@ impl VolumeSize {
         match self {
             VolumeSize::Bytes(bytes) => format_size(*bytes),
             VolumeSize::Percent(percent) => format!("{percent}%VG"),
-            VolumeSize::Rest => "100%FREE".to_owned(),
+            VolumeSize::AllFree => "100%FREE".to_owned(),
         }
     }
 }
@@ -148,22 +148,22 @@ impl Resource for VolumeResource {
             return Err(self.problem("LVM is not installed on the node").help("declare package(\"lvm2\") before it"));
         }
 
-        let found = fact.to_state();
-        let has_group = found.is_some() || effects.has(&self.to_group_effect());
+        let state = fact.to_state();
+        let has_group = state.is_some() || effects.has(&self.to_group_effect());
         let group_change = if has_group { self.extend_group(facts) } else { Some(self.make_group(facts)?) };
-        let volume_change = self.change_volume(&found.unwrap_or_default(), self.find_group_space(facts))?;
+        let volume_change = self.change_volume(&state.unwrap_or_default(), self.find_group_space(facts))?;
         Ok(group_change.into_iter().chain(volume_change).collect())
     }
 
     fn simulate(&self, facts: &mut Facts) {
         let state = self.read_state(facts).unwrap_or_default();
-        let (found, space) = (state.size.parse().unwrap_or(0), self.find_group_space(facts));
-        let size = self.find_wanted_size(found, space).max(found).max(1);
+        let (old_size, space) = (state.size.parse().unwrap_or(0), self.find_group_space(facts));
+        let size = self.find_wanted_size(old_size, space).max(old_size).max(1);
 
         let members = self.simulate_added_devices(facts, &state.members);
         let state = VolumeState { size: size.to_string(), filesystem: String::new(), ..state };
         facts.put(&self.request(), &VolumeFact::Group(state));
-        self.simulate_group(facts, GroupSpace { free: space.free.saturating_sub(size - found), ..space }, &members);
+        self.simulate_group(facts, GroupSpace { free: space.free.saturating_sub(size - old_size), ..space }, &members);
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
@@ -181,51 +181,52 @@ impl VolumeResource {
         facts.read::<VolumeFact>(&self.request()).ok()?.to_state()
     }
 
+    /// The effect by which later volumes of the plan see that the group will exist.
     fn to_group_effect(&self) -> Effect {
         Effect::Path(format!("/dev/{}", self.attributes.group))
     }
 
     fn change_volume(&self, state: &VolumeState, space: GroupSpace) -> Result<Option<ResourceChange>, Problem> {
-        let found = state.size.parse().unwrap_or(0);
-        let wanted = self.find_wanted_size(found, space);
-        if found > 0 && wanted <= found {
-            return Ok(self.grow_filesystem(state.filesystem.parse().unwrap_or(0), found));
+        let old_size = state.size.parse().unwrap_or(0);
+        let wanted = self.find_wanted_size(old_size, space);
+        if old_size > 0 && wanted <= old_size {
+            return Ok(self.grow_filesystem(state.filesystem.parse().unwrap_or(0), old_size));
         }
 
         let is_space_known = space.total > 0;
-        if is_space_known && (wanted == 0 || wanted - found > space.free) {
-            let (needed, free) = (format_size(wanted - found), format_size(space.free));
+        if is_space_known && (wanted == 0 || wanted - old_size > space.free) {
+            let (needed, free) = (format_size(wanted - old_size), format_size(space.free));
             let problem = self.problem(&format!("it needs {needed} more, and the group has {free} free"));
             return Err(problem.help("choose another `size`, or add an empty device to `devices`"));
         }
 
-        let (verb, title, function) = match found {
+        let (verb, title, function) = match old_size {
             0 => (OperationVerb::Create, "create the volume", "volume_make"),
             _ => (OperationVerb::Change, "grow the volume", "volume_grow"),
         };
         let (flag, amount) = match &self.attributes.size {
             VolumeSize::Bytes(bytes) => ("-L", format!("{bytes}b")),
-            VolumeSize::Rest if found > 0 => ("-l", "+100%FREE".to_owned()),
+            VolumeSize::AllFree if old_size > 0 => ("-l", "+100%FREE".to_owned()),
             share => ("-l", share.describe()),
         };
         let after = if is_space_known { format_size(wanted) } else { self.attributes.size.describe() };
         Ok(Some(ResourceChange {
             verb,
             title: format!("{title} {}", self.name()),
-            diff: ResourceDiff::of("size", (found > 0).then(|| format_size(found)).as_deref(), Some(&after)),
+            diff: ResourceDiff::of("size", (old_size > 0).then(|| format_size(old_size)).as_deref(), Some(&after)),
             action: OperationAction::call(function, [self.name(), flag, &amount]),
             brings: vec![Effect::Path(format!("/dev/{}", self.name())), self.to_group_effect()],
             ..ResourceChange::default()
         }))
     }
 
-    /// The size in bytes for a volume that has `found` now.
-    fn find_wanted_size(&self, found: u64, space: GroupSpace) -> u64 {
+    /// Returns the wanted size in bytes. `old_size` is 0 for a volume that does not exist yet.
+    fn find_wanted_size(&self, old_size: u64, space: GroupSpace) -> u64 {
         match self.attributes.size {
-            _ if found > 0 && !self.attributes.grow => found,
+            _ if old_size > 0 && !self.attributes.grow => old_size,
             VolumeSize::Bytes(bytes) => bytes.div_ceil(space.extent).saturating_mul(space.extent),
             VolumeSize::Percent(percent) => space.total / 100 * percent / space.extent * space.extent,
-            VolumeSize::Rest => found.saturating_add(space.free),
+            VolumeSize::AllFree => old_size.saturating_add(space.free),
         }
     }
 

@@ -1,9 +1,10 @@
-//! The harm that a mount can do: take the place of another disk, hide files, cut the login, stop the next boot.
+//! Checks for the harm that a mount can do: it can take the place of another disk, hide files, lock suil out of the
+//! node, or keep the node from booting.
 
 use super::{DeviceFact, MountEnsure, MountResource};
 use crate::resource::shared::{Declared, Facts, access_paths, non_empty};
 use crate::resource::storage::mount_source::{
-    MountFact, MountWords, USE_STABLE_NAME, is_unstable_name, unescape_fstab,
+    FstabEntry, MountFact, SourceKind, USE_STABLE_NAME, is_unstable_name, unescape_fstab,
 };
 use suil_base::core::Problem;
 
@@ -14,38 +15,38 @@ const SYSTEM_FOLDERS: &[&str] = &["/", "/dev", "/etc", "/proc", "/run", "/tmp", 
 const VOLATILE_FOLDERS: &[&str] = &["/dev/shm/", "/run/", "/tmp/", "/var/run/"];
 
 impl MountResource {
-    /// # Errors
-    /// /etc/fstab has the wanted line, and the kernel refuses it.
+    /// Fails if the kernel refuses the line that /etc/fstab already has.
     pub(super) fn check_saved_line(&self, fact: &MountFact) -> Result<(), Problem> {
-        let Some(words) = non_empty(&fact.refused) else { return Ok(()) };
+        let Some(reason) = non_empty(&fact.refused) else { return Ok(()) };
         Err(self
             .problem("its line in /etc/fstab will fail at the next boot")
-            .note(format!("the node reported: {words}"))
+            .note(format!("the node reported: {reason}"))
             .help("correct `type` or `options`, and apply before the node restarts"))
     }
 
-    /// # Errors
-    /// /etc/fstab identifies the filesystem of the folder, and the data names a device that may have another one.
+    /// Fails if /etc/fstab identifies a filesystem, for example by UUID, and the wanted device may hold a different
+    /// one.
     pub(super) fn check_same_disk(&self, fact: &MountFact, facts: &Facts) -> Result<(), Problem> {
-        let device = unescape_fstab(self.words().source);
+        let device = self.source();
         // A remount does not look at the source.
         if self.name() == "/" && self.ensure == MountEnsure::Mounted && fact.same == Some(false) {
             let problem = self.problem(&format!("/etc/fstab was not changed, because the system is not on {device}"));
             return Err(problem.help("`findmnt /` on the node shows its device"));
         }
 
-        let saved = unescape_fstab(MountWords::parse(&fact.saved).source).replace('"', "");
+        let saved = unescape_fstab(FstabEntry::parse(&fact.saved).source).replace('"', "");
+        // The saved source is, for example, `UUID=1234` or `/dev/disk/by-uuid/1234`.
         let tag = saved.strip_prefix("/dev/disk/by-").map_or(saved.split_once('='), |rest| rest.split_once('/'));
         let Some((tag, value)) = tag.map(|(tag, value)| (tag.to_lowercase(), value)) else { return Ok(()) };
-        let device_fact = self.filesystem.as_ref().and_then(|request| facts.read::<DeviceFact>(request).ok());
-        let found = match (tag.as_str(), device_fact.as_ref().and_then(DeviceFact::content)) {
+        let device_fact = self.uuid_request.as_ref().and_then(|request| facts.read::<DeviceFact>(request).ok());
+        let device_value = match (tag.as_str(), device_fact.as_ref().and_then(DeviceFact::content)) {
             ("uuid", Some(content)) => Some(&content.uuid),
             ("label", Some(content)) => Some(&content.label),
             _ => None,
         };
 
-        let is_safe = match found {
-            Some(found) => found.eq_ignore_ascii_case(value) || device.starts_with("/dev/disk/by-uuid/"),
+        let is_safe = match device_value {
+            Some(device_value) => device_value.eq_ignore_ascii_case(value) || device.starts_with("/dev/disk/by-uuid/"),
             None => !is_unstable_name(&device) || fact.same == Some(true),
         };
         if is_safe || self.replaces.as_deref().is_some_and(|old| old == saved || old == value) {
@@ -58,12 +59,9 @@ impl MountResource {
         Err(if is_unstable_name(&device) { problem.note(replace).help(USE_STABLE_NAME) } else { problem.help(replace) })
     }
 
-    /// Returns the first names that the change hides, now or from the next boot on.
-    ///
-    /// # Errors
-    /// The data does not allow that.
+    /// Returns the first few files that the mount hides, now or from the next boot on. Fails without `hide_files`.
     pub(super) fn find_hidden_files<'a>(&self, fact: &'a MountFact) -> Result<Option<&'a str>, Problem> {
-        let mounts_at_boot = |line: &str| !line.is_empty() && !MountWords::parse(line).has_option("noauto");
+        let mounts_at_boot = |line: &str| !line.is_empty() && !FstabEntry::parse(line).has_option("noauto");
         let will_mount =
             self.ensure == MountEnsure::Mounted || (mounts_at_boot(&self.line) && !mounts_at_boot(&fact.saved));
         match non_empty(&fact.hides).filter(|_| will_mount) {
@@ -75,27 +73,26 @@ impl MountResource {
         }
     }
 
-    /// # Errors
-    /// The boot depends on the line, and the line on a path that is gone by then.
+    /// Fails if the boot depends on this mount, and the mount needs a path that a reboot deletes.
     pub(super) fn check_lasting_sources(&self) -> Result<(), Problem> {
-        let words = self.words();
+        let entry = self.entry();
         // systemd creates the missing source of a bind mount. A required unit may create other paths.
-        if words.is_optional() || words.comparison().0 == "bind" || words.options.contains("x-systemd.requires=") {
+        let may_be_created = entry.is_bind() || entry.options.contains("x-systemd.requires=");
+        if entry.is_optional() || may_be_created {
             return Ok(());
         }
         let is_volatile = |path: &String| VOLATILE_FOLDERS.iter().any(|folder| path.starts_with(folder));
-        let Some(path) = words.list_source_paths().into_iter().find(is_volatile) else { return Ok(()) };
+        let Some(path) = entry.list_source_paths().into_iter().find(is_volatile) else { return Ok(()) };
         Err(self
             .problem(&format!("{path} does not survive a boot, and the machine would not start without it"))
             .help("use a path on a disk, or add the option `nofail` or `noauto`"))
     }
 
-    /// # Errors
-    /// The next boot would put other files in the place of the login user's keys.
+    /// Fails if the mount would first hide the SSH keys of the login user at the next boot, when suil cannot undo it.
     pub(super) fn check_untested_login(&self, fact: &MountFact) -> Result<(), Problem> {
-        let words = self.words();
-        let is_manual = words.has_option("noauto") && !words.has_option("x-systemd.automount");
-        let is_mounted = fact.is_mounted() && !words.differs_from_mounted(fact);
+        let entry = self.entry();
+        let is_manual = entry.has_option("noauto") && !entry.has_option("x-systemd.automount");
+        let is_mounted = fact.is_mounted() && !entry.differs_from_mounted(fact);
         if self.ensure != MountEnsure::Present || is_manual || is_mounted || !fact.login {
             return Ok(());
         }
@@ -108,19 +105,20 @@ impl MountResource {
         fact.login || SYSTEM_FOLDERS.contains(&self.name()) || access_paths::is_access_path(self.name())
     }
 
-    /// The note of the plan for a line that works now, but may not work at a later boot.
+    /// Returns a note for the plan if the line works now, but may fail at a later boot.
     pub(super) fn describe_boot_risks(&self, fact: &MountFact) -> Option<String> {
-        let words = self.words();
+        let entry = self.entry();
+        let is_device = entry.locate_source().0 == SourceKind::Device;
         let mut risks = Vec::new();
-        if words.comparison().0 == "device" && !words.is_optional() && !SYSTEM_FOLDERS.contains(&self.name()) {
+        if is_device && !entry.is_optional() && !SYSTEM_FOLDERS.contains(&self.name()) {
             risks.push("without the option `nofail`, the machine does not start if this device is missing");
         }
-        if self.filesystem.is_none() && is_unstable_name(words.source) {
+        if self.uuid_request.is_none() && is_unstable_name(entry.source) {
             risks.push(USE_STABLE_NAME);
         }
-        if self.ensure == MountEnsure::Present && !words.has_option("noauto") && self.affects_login(fact) {
+        if self.ensure == MountEnsure::Present && !entry.has_option("noauto") && self.affects_login(fact) {
             risks.push("logins depend on this folder, and suil cannot test them before the next boot");
         }
-        Some(risks.join("; ")).filter(|note| !note.is_empty())
+        (!risks.is_empty()).then(|| risks.join("; "))
     }
 }

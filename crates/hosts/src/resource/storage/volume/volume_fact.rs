@@ -25,7 +25,7 @@ pub struct VolumeState {
     pub grown: Option<String>,
     /// Empty if the volume does not exist.
     pub size: String,
-    /// The part of the volume that its filesystem uses; empty if suil cannot grow that.
+    /// The size of the filesystem on the volume; empty if suil cannot grow that filesystem.
     pub filesystem: String,
 }
 

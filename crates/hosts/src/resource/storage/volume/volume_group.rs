@@ -10,12 +10,12 @@ use crate::resource::storage::mount_source::is_unstable_name;
 /// The start of each device, where LVM keeps its own data.
 const METADATA_SIZE: u64 = 1 << 20;
 
-/// The devices in the data that the group does not have.
+/// The entries of `devices` that are not in the volume group yet.
 #[derive(Default)]
 struct OutsideDevices<'a> {
-    /// Those that suil adds, each with its size.
+    /// The devices that suil adds, each with its size in bytes.
     added: Vec<(&'a str, u64)>,
-    /// A sentence for each of the others.
+    /// For each other device, the reason why suil does not add it.
     refusals: Vec<String>,
 }
 
@@ -53,13 +53,13 @@ impl VolumeResource {
     pub(super) fn warn_of_unused_devices(&self, facts: &Facts) -> Option<Problem> {
         self.read_state(facts)?;
         let refusals = self.find_outside_devices(facts).refusals;
-        let what =
-            format!("volume `{}`: not all of `devices` are in the group `{}`", self.name(), self.attributes.group);
+        let group = &self.attributes.group;
+        let what = format!("volume `{}`: not all of `devices` are in the group `{group}`", self.name());
         let warning = Problem::warning(what).help("list all devices of the group, and name them as in /dev/disk/by-id");
-        (!refusals.is_empty()).then(|| refusals.into_iter().fold(warning, |warning, note| warning.note(note)))
+        (!refusals.is_empty()).then(|| refusals.into_iter().fold(warning, Problem::note))
     }
 
-    /// The rest of a device may be left free on purpose, so suil does not take it.
+    /// Warns of a device that has grown. suil does not take the new space, since it may be left free on purpose.
     pub(super) fn warn_of_grown_devices(&self, facts: &Facts) -> Option<Problem> {
         let devices = self.read_state(facts)?.grown.filter(|devices| !devices.is_empty())?;
         let what = format!("volume `{}`: its group uses only a part of {devices}", self.name());
