@@ -52,6 +52,9 @@ const SETTINGS: [(&str, &[&str]); 31] = [
     ("token", &["SUIL_TOKEN"]),
 ];
 
+/// The settings that a GitHub App needs.
+const APP_KEYS: [&str; 3] = ["github.app_id", "github.private_key", "github.webhook_secret"];
+
 /// The environment variables by name.
 pub type Environment = BTreeMap<String, Zeroizing<String>>;
 
@@ -140,9 +143,7 @@ struct SettingsTable {
 
 /// True if the environment has settings of a GitHub App.
 pub fn has_app_settings(environment: &Environment) -> bool {
-    let names = ["GITHUB_APP_ID", "GITHUB_APP_PRIVATE_KEY", "GITHUB_WEBHOOK_SECRET"];
-    let is_set = |name: &str| environment.get(name).is_some_and(|value| !value.trim().is_empty());
-    names.iter().any(|name| is_set(name) || is_set(&format!("{name}_FILE")))
+    APP_KEYS.iter().any(|key| find_in_environment(key, environment).is_some())
 }
 
 impl ServerSettings {
@@ -199,13 +200,8 @@ impl SettingsTable {
     }
 
     fn read_environment(&mut self, environment: &Environment) {
-        for (key, names) in SETTINGS {
-            let names = names.iter().flat_map(|name| list_variable_names(name));
-            let found = names.into_iter().find_map(|(name, is_file)| {
-                let text = environment.get(&name).filter(|text| !text.trim().is_empty())?;
-                Some((RawSetting { text: text.clone(), name, place: None }, is_file))
-            });
-            if let Some((raw, is_file)) = found {
+        for (key, _) in SETTINGS {
+            if let Some((raw, is_file)) = find_in_environment(key, environment) {
                 self.set(key, raw, is_file);
             }
         }
@@ -355,22 +351,18 @@ impl SettingsTable {
     fn all_or_none(&mut self, keys: &[&str], what: &str) -> bool {
         let missing: Vec<&str> = keys.iter().filter(|key| !self.values.contains_key(**key)).copied().collect();
         if !missing.is_empty() && missing.len() < keys.len() {
-            let names = missing.iter().map(|key| {
-                let variable = SETTINGS.iter().find(|(name, _)| name == key).and_then(|(_, names)| names.first());
-                format!("`{key}` ({})", variable.copied().unwrap_or_default())
-            });
-            let names: Vec<String> = names.collect();
+            let describe = |key: &&str| format!("`{key}` ({})", list_variables(key).first().unwrap_or(&""));
+            let names: Vec<String> = missing.iter().map(describe).collect();
             self.problems.push(Problem::new(format!("{what} is not complete: {} is missing", names.join(", "))));
         }
         missing.is_empty()
     }
 
     fn app(&mut self) -> Option<AppSettings> {
-        let keys = ["github.app_id", "github.private_key", "github.webhook_secret"];
-        if !self.all_or_none(&keys, "the GitHub App") {
+        if !self.all_or_none(&APP_KEYS, "the GitHub App") {
             return None;
         }
-        let [id, key, secrets] = keys.map(|key| self.secret(key).unwrap_or_default());
+        let [id, key, secrets] = APP_KEYS.map(|key| self.secret(key).unwrap_or_default());
         let private_key = parse_private_key(&key);
         if private_key.is_none() {
             self.reject("github.private_key", "expected the private key of the App: PEM, or base64 of it");
@@ -387,6 +379,18 @@ impl SettingsTable {
             .then(|| keys.map(|key| self.secret(key).unwrap_or_default()))?;
         Some(OauthSettings { client_id: client_id.to_string(), client_secret })
     }
+}
+
+fn list_variables(key: &str) -> &'static [&'static str] {
+    SETTINGS.iter().find(|(name, _)| *name == key).map_or(&[], |(_, variables)| variables)
+}
+
+/// The first variable of this setting that is set, and whether it names a file with the value.
+fn find_in_environment(key: &str, environment: &Environment) -> Option<(RawSetting, bool)> {
+    list_variables(key).iter().flat_map(|name| list_variable_names(name)).find_map(|(name, is_file)| {
+        let text = environment.get(&name).filter(|text| !text.trim().is_empty())?;
+        Some((RawSetting { text: text.clone(), name, place: None }, is_file))
+    })
 }
 
 /// The names of the variables for a setting, and whether each names a file with the value.

@@ -1,6 +1,6 @@
 //! `data/common.yaml`: the hierarchy, the connection defaults, the recipients and stores of secrets, how long runs are kept.
 
-use super::batch_hooks::BatchHooks;
+use super::batch_hooks::{self, BatchHooks};
 use super::batch_sizes::{self, NodeCount};
 use super::data_slips::{DataSlip, SlipScope};
 use super::deployment::is_connection_setting;
@@ -23,7 +23,11 @@ use suil_base::data::{TaggedValue, YamlValue, load_data_file};
 /// The file that makes a folder a workspace.
 pub const COMMON: &str = "data/common.yaml";
 
+const DEPLOYMENT: &str = "deployment";
 const HIERARCHY: &str = "hierarchy";
+const RUNS: &str = "runs";
+pub const PRUNE: &str = "prune";
+pub const RECIPIENTS: &str = "recipients";
 pub const PROTECT_DRAFTS: &str = "protect_drafts";
 pub const SYNC_LOGINS: &str = "sync_logins";
 
@@ -78,12 +82,7 @@ impl CommonFile {
 
     /// The value of `runs`, or the default.
     pub fn run_retention(&self) -> Result<RunRetention> {
-        match self.file.get("runs") {
-            Some(member) => {
-                member.value.resolve_tags()?.map_or(Ok(RunRetention::default()), |value| RunRetention::read(&value))
-            }
-            None => Ok(RunRetention::default()),
-        }
+        self.resolve(RUNS)?.map_or(Ok(RunRetention::default()), |value| RunRetention::read(&value))
     }
 
     pub fn secret_stores(&self) -> Result<SecretStores> {
@@ -141,8 +140,8 @@ impl CommonFile {
     }
 
     pub fn deployment(&self) -> Option<Arc<YamlLayer>> {
-        self.file.get("deployment")?;
-        let data = self.file.filtered(|key| key == "deployment");
+        self.file.get(DEPLOYMENT)?;
+        let data = self.file.filtered(|key| key == DEPLOYMENT);
         Some(Arc::new(YamlLayer {
             id: u32::MAX,
             shown: COMMON.to_owned(),
@@ -154,16 +153,17 @@ impl CommonFile {
 
     /// Finds the keys that nothing reads.
     pub fn find_slips(&self, library: &ModuleLibrary) -> Vec<DataSlip> {
+        // A command reads only the settings that it needs, so a `KeyReader` would not know all keys.
         const KNOWN: [&str; 13] = [
-            "deployment",
+            DEPLOYMENT,
             Environments::KEY,
             HIERARCHY,
-            "prune",
-            "recipients",
-            "runs",
+            PRUNE,
+            RECIPIENTS,
+            RUNS,
             batch_sizes::KEY,
-            "before_batch",
-            "after_batch",
+            batch_hooks::KEYS[0],
+            batch_hooks::KEYS[1],
             LINKED_FOLDERS,
             SecretStores::KEY,
             PROTECT_DRAFTS,

@@ -81,12 +81,16 @@ impl SecretStore {
         let refuse = |what: &str, place: Place, expected: &str| {
             Problem::new(format!("the secret store `{name}` {what}")).at(place).expected(format!("expected {expected}"))
         };
-        let is_known = |key: &str| ["command", "timeout", "first_line", "strip", "json", "prompts"].contains(&key);
-        if let Some((key, entry)) = value.map().into_iter().flatten().find(|(key, _)| !is_known(key)) {
-            let what = format!("has the unknown key `{key}`");
-            return Err(refuse(&what, entry.key, "`command`, `timeout`, `first_line`, `strip`, `json` or `prompts`"));
+
+        const KEYS: [&str; 6] = ["command", "timeout", "first_line", "strip", "json", "prompts"];
+        let [command, timeout, first_line, strip, json, prompts] = KEYS.map(|key| Some((key, value.get(key)?)));
+        if let Some((key, entry)) = value.map().into_iter().flatten().find(|(key, _)| !KEYS.contains(&&***key)) {
+            let [others @ .., last] = KEYS;
+            let expected = format!("`{}` or `{last}`", others.join("`, `"));
+            return Err(refuse(&format!("has the unknown key `{key}`"), entry.key, &expected));
         }
-        let written = value.get("command").unwrap_or(value);
+
+        let written = command.map_or(value, |(_, given)| given);
         let words = written.list().unwrap_or_default().iter().map(|word| Some(word.scalar()?.text.to_string()));
         let command: Vec<String> = words.collect::<Option<_>>().unwrap_or_default();
         let is_valid = |(program, arguments): (&String, &[String])| {
@@ -96,22 +100,22 @@ impl SecretStore {
             let expected = "a program and arguments with `{key}` in quotes, such as `[pass, show, \"{key}\"]`";
             return Err(refuse("has no valid command", written.place, expected));
         }
-        let timeout = value.get("timeout").map_or(Ok(DEFAULT_TIMEOUT), |given| {
+        let timeout = timeout.map_or(Ok(DEFAULT_TIMEOUT), |(_, given)| {
             let timeout = given.scalar().and_then(|scalar| parse_timeout(&scalar.text)).filter(|time| !time.is_zero());
             timeout.ok_or_else(|| refuse("has no valid `timeout`", given.place, "a duration such as `30s`"))
         })?;
-        let read_flag = |key: &str, default| {
-            value.get(key).map_or(Ok(default), |given| match given.scalar().map(|scalar| scalar.resolved) {
+        let read_flag = |setting: Option<(&str, &YamlValue)>, default| {
+            setting.map_or(Ok(default), |(key, given)| match given.scalar().map(|scalar| scalar.resolved) {
                 Some(ResolvedScalar::Bool(flag)) => Ok(flag),
                 _ => Err(refuse(&format!("has no valid `{key}`"), given.place, "`yes` or `no`")),
             })
         };
 
-        let ending = match (value.get("strip"), read_flag("first_line", false)?) {
+        let ending = match (strip, read_flag(first_line, false)?) {
             (None, false) => ValueEnding::Guessed,
             (None, true) => ValueEnding::FirstLine,
-            (Some(given), true) => return Err(refuse("has `strip` and `first_line`", given.place, "one of them")),
-            (Some(given), false) => match given.as_str() {
+            (Some((_, given)), true) => return Err(refuse("has `strip` and `first_line`", given.place, "one of them")),
+            (Some((_, given)), false) => match given.as_str() {
                 Some("nothing") => ValueEnding::Exact,
                 Some("newline") => ValueEnding::AddedNewline,
                 Some("whitespace") => ValueEnding::AddedWhitespace,
@@ -122,8 +126,8 @@ impl SecretStore {
             command,
             timeout,
             ending,
-            prints_json: read_flag("json", false)?,
-            prompts: read_flag("prompts", true)?,
+            prints_json: read_flag(json, false)?,
+            prompts: read_flag(prompts, true)?,
             place: value.place,
         })
     }

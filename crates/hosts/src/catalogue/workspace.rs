@@ -2,7 +2,7 @@
 
 use super::batch_hooks::BatchHooks;
 use super::batch_sizes::NodeCount;
-use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, SYNC_LOGINS};
+use super::common_file::{COMMON, CommonFile, PROTECT_DRAFTS, PRUNE, RECIPIENTS, SYNC_LOGINS};
 use super::data_files::is_digest_key_file;
 use super::data_slips::DataSlip;
 use super::environments::Environments;
@@ -162,11 +162,11 @@ impl Workspace {
             os_layers: OnceLock::new(),
             variable_names: OnceLock::new(),
             facts: beside.map_or_else(|| Arc::new(FactStore::new(root)), |other| other.facts.clone()),
-            always_prunes: common.read_switch("prune")?.unwrap_or(false),
+            always_prunes: common.read_switch(PRUNE)?.unwrap_or(false),
             protects_drafts: common.read_switch(PROTECT_DRAFTS)?.unwrap_or(true),
             common_slips: common.find_slips(&library),
             deployment: common.deployment(),
-            recipients: common.value("recipients"),
+            recipients: common.value(RECIPIENTS),
             environments: common.environments()?,
             secret_stores,
             synced,
