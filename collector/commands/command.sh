@@ -11,12 +11,14 @@ no_longer_needed() {
 # ask_again unless|only_if SHORT TEST: ends the operation if the test shows that the command need not run. SHORT is the
 # name of the test in messages. A subshell instead of `sh -c`, since all users can read the arguments of processes.
 ask_again() {
+    local test_said test_status
     test_said=$(
         exec 2>&1 </dev/null
         set +eu
         eval "$3"
     ) && test_status=0 || test_status=$?
     if test_is_unsure "$test_status" "$test_said" "$3"; then
+        suil_answer guard_unsure
         printf '%s\n' "$test_said" >&2
         fail "\`$2\` gave no answer (status $test_status), so the command was not run"
     fi

@@ -1,7 +1,14 @@
 # shellcheck shell=sh disable=SC2154
 # Reads the health checks, and the services that run. The session sets suil_folder.
-# Each answer is a line with the number of the check, an address if the check has several, and the result, separated by tabs.
 # A request may take `health_limit` seconds. If `health_only` is set, only the subjects on its lines are asked, one at a time.
+
+# health_answer NUMBER SUBJECT RESULT: tells suil a result of the check with this number. SUBJECT is empty unless the check has several.
+# A first word that decides the verdict has a field of its own, in which suil masks no secrets.
+health_answer() {
+    local health_word="${3%%[ /]*}"
+    case $health_word in works | fails | lacks | unknown | [0-9][0-9][0-9]) ;; *) health_word='' ;; esac
+    suil_answer health "check=$1" "subject=$2" "word=$health_word" "text=${3#"$health_word"}"
+}
 
 # health_test NUMBER TEST: the result is `works`, or `fails` and the last line of the test. It gets ten seconds.
 health_test() {
@@ -35,7 +42,7 @@ health_test() {
     else
         kill "$health_timer" 2>/dev/null || :
     fi
-    printf '%s\t\t%s\n' "$1" "$health_result"
+    health_answer "$1" '' "$health_result"
 }
 
 # A part of a long line could be a part of a secret, which suil would not recognise.
@@ -60,7 +67,7 @@ health_stop_late_test() {
 
 # health_url NUMBER URL: the result is the status, 000 without an answer, or empty if the node has no program to ask.
 health_url() {
-    printf '%s\t\t%s\n' "$1" "$(request_status "$2")"
+    health_answer "$1" '' "$(request_status "$2")"
 }
 
 # health_urls NUMBER SCRIPT: the same for each line `URL [ADDRESS]` that the script prints, eight at a time.
@@ -73,7 +80,7 @@ health_urls() {
     [ -n "$health_list" ] || return 0
     if [ -n "${health_only:-}" ]; then
         printf '%s\n' "$health_list" | while read -r health_line health_address; do
-            ! health_asks "$health_line" || printf '%s\t%s\t%s\n' "$1" "$health_line" "$(request_status "$health_line" "$health_address")"
+            ! health_asks "$health_line" || health_answer "$1" "$health_line" "$(request_status "$health_line" "$health_address")"
         done
         return 0
     fi
@@ -82,7 +89,7 @@ health_urls() {
     printf '%s\n' "$health_list" | {
         health_count=0
         while read -r health_line health_address; do
-            printf '%s\t%s\t%s\n' "$1" "$health_line" "$(request_status "$health_line" "$health_address")" &
+            health_answer "$1" "$health_line" "$(request_status "$health_line" "$health_address")" &
             health_count=$((health_count + 1))
             [ $((health_count % 8)) != 0 ] || wait
         done
@@ -102,7 +109,9 @@ health_probes() {
         set +eu
         bypass_proxy_for_loopback
         cd / && eval "$2" 2>/dev/null </dev/null
-    ) | while IFS= read -r health_line; do printf '%s\t%s\n' "$1" "$health_line"; done &
+    ) | while IFS= read -r health_line; do
+        case $health_line in *'	'*) health_answer "$1" "${health_line%%'	'*}" "${health_line#*'	'}" ;; esac
+    done &
     health_probing="${health_probing-} $!"
 }
 
@@ -113,17 +122,21 @@ health_await_probes() {
 
 # health_share_curl NUMBER: asks all of health_list with one curl. Fails if curl is older than 7.68, or a line needs escapes or a proxy.
 health_share_curl() {
+    local health_config health_answers health_status health_line health_address
     case $health_list in *[\"%\\]*) return 1 ;; esac
 
     health_config=$(printf '%s\n' "$health_list" | while read -r health_line health_address; do
         [ -n "$health_address" ] || exit 1
         printf '%s\n' next silent globoff insecure 'connect-timeout = 5' "max-time = $health_limit" \
             'output = /dev/null' 'noproxy = *' 'header = "Connection: close"' \
-            "url = \"$health_line\"" "connect-to = \"::$health_address:\"" "write-out = \"$1\\t$health_line\\t%{http_code}\\n\""
+            "url = \"$health_line\"" "connect-to = \"::$health_address:\"" "write-out = \"%{http_code} $health_line\\n\""
     done) || return 1
 
     health_answers=$(printf '%s\n' "${health_config#next}" | curl -sZ --parallel-immediate --parallel-max 8 -K - 2>/dev/null) || :
-    [ -n "$health_answers" ] && printf '%s\n' "$health_answers"
+    [ -n "$health_answers" ] || return 1
+    printf '%s\n' "$health_answers" | while read -r health_status health_line; do
+        health_answer "$1" "$health_line" "$health_status"
+    done
 }
 
 # request_status URL [ADDRESS]: with ADDRESS, it connects there and accepts any certificate.
@@ -153,6 +166,11 @@ request_status() {
     printf 'GET %s HTTP/1.1\r\nHost: %s\r\nConnection: close\r\n\r\n' "$request_path" "$request_host" |
         timeout "$health_limit" "$@" 2>/dev/null |
         awk 'NR == 1 && /^HTTP\// { status = $2 + 0 } END { printf "%03d", status }'
+}
+
+# health_services [UNIT…]: tells suil what list_services prints.
+health_services() {
+    suil_answer services "listing=$(list_services "$@")"
 }
 
 # list_services [UNIT…]: prints all services that run, and these units, as systemd does. Then it prints `StopJob=UNIT` for each of
@@ -231,8 +249,9 @@ list_listeners() {
         $NF in peers && !seen[peers[$NF], unit]++ { print "Peer=" peers[$NF], unit }'
 }
 
-# list_hidden_ports PORT…: prints each of these TCP ports that an active ufw or firewalld does not open, and the name of that firewall.
-list_hidden_ports() {
+# report_hidden_ports PORT…: tells suil each of these TCP ports that an active ufw or firewalld does not open.
+report_hidden_ports() {
+    local list_rules list_firewall list_port
     if need ufw && list_rules=$(ufw status verbose 2>/dev/null) && case $list_rules in *'Status: active'*) ;; *) false ;; esac; then
         case $list_rules in *'allow (incoming)'* | *'
 Anywhere '*'ALLOW IN'*) return 0 ;; esac
@@ -245,7 +264,7 @@ Anywhere '*'ALLOW IN'*) return 0 ;; esac
         return 0
     fi
 
-    printf '%s\n' "$list_rules" | awk -v ports="$*" -v firewall="$list_firewall" '
+    printf '%s\n' "$list_rules" | awk -v ports="$*" '
         { for (field = 1; field <= NF; field++) if ($field ~ /^[0-9][0-9,:-]*(\/tcp)?$/) rules = rules "," $field }
         END {
             count = split(rules, ranges, ",")
@@ -255,9 +274,9 @@ Anywhere '*'ALLOW IN'*) return 0 ;; esac
                     last = split(ranges[at], ends, /[:-]/)
                     if (last && wanted[number] + 0 >= ends[1] + 0 && wanted[number] + 0 <= ends[last] + 0) is_open = 1
                 }
-                if (!is_open) print wanted[number], firewall
+                if (!is_open) print wanted[number]
             }
-        }'
+        }' | while read -r list_port; do suil_answer hidden_port "firewall=$list_firewall" "text=$list_port"; done
 }
 
 # list_firewalld_ports ACTIVE_ZONES: prints the ports of these zones and of the default zone. Fails if one of them admits everything.

@@ -22,10 +22,11 @@ fail() {
 }
 
 # suil_answer WHAT [NAME=VALUE…]: tells suil one of the things in `ScriptAnswer`, as a record of common/facts.sh.
+# One printf writes the whole record, so that the records of background jobs do not mix.
 suil_answer() {
-    printf '>answer\0answer=%s\0' "$1"
+    local answer_name="$1"
     shift
-    printf '%s\0' "$@" .
+    printf '%s\0' '>answer' "answer=$answer_name" "$@" .
 }
 
 # sync_files PATH…: waits until these files are on the disk. The `sync` of uutils would wait for all disks and shares instead, and

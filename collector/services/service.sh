@@ -308,18 +308,17 @@ service_condition() {
     service_journal 20 | grep 'ondition.*skipped\|[Ss]kipped.*ondition' | tail -n 1
 }
 
-# service_reports SECONDS UNIT…: why each of them is not running: `skipped UNIT WORDS`, or `stopped UNIT` followed by
-# its last lines after `> `. Events more than SECONDS ago are ignored.
+# service_reports SECONDS UNIT…: tells suil why each of them is not running. Events more than SECONDS ago are ignored.
 service_reports() {
+    local service_begun service_unit service_unmet
     service_begun=@$(($(date +%s) - $1))
     shift
     for service_unit in "$@"; do
         service_unmet=$(service_condition) || :
         if [ -n "$service_unmet" ]; then
-            printf 'skipped %s %s\n' "$service_unit" "$service_unmet"
+            suil_answer service_skipped "unit=$service_unit" "text=$service_unmet"
         else
-            printf 'stopped %s\n' "$service_unit"
-            service_evidence 10 | sed 's/^/> /'
+            suil_answer service_ended "unit=$service_unit" "text=$(service_evidence 10)"
         fi
     done
 }

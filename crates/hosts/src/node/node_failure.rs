@@ -49,6 +49,11 @@ impl From<NodeFailure> for Problem {
 }
 
 impl NodeFailure {
+    /// A failure that is not caused by the connection to the node.
+    pub(crate) fn local(problem: Problem) -> NodeFailure {
+        NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) }
+    }
+
     pub(super) fn new(target: &NodeTarget, reason: NodeFailureReason, problem: Problem) -> NodeFailure {
         let problem = match target.place {
             Some(place) if problem.place.is_none() => problem.at(place),

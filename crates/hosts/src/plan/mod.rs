@@ -63,7 +63,7 @@ pub use module_set::{ModuleSet, find_schema_defaults};
 pub use newer_work::{NewerRun, NewerWork, RepeatedChange};
 pub use plan_json::PlanDocument;
 pub use rollout::{Batch, HookGroup, RoleRules, Rollout, RolloutLimits};
-pub use service_reports::ServiceReports;
+pub use service_reports::{ServiceReport, ServiceReports};
 pub use suil_base::data::Vault;
 pub use takeover::{MissingPreview, SettingValues, SettingsPreview, Takeover};
 

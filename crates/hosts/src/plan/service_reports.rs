@@ -1,6 +1,6 @@
 //! Explains why services are not running, with messages of the node.
 
-use super::{NodePlan, OperationVerb, OutputFilter, ServiceStep};
+use super::{NodePlan, OperationVerb, ServiceStep};
 use std::collections::BTreeMap;
 use suil_base::core::shell;
 
@@ -15,7 +15,7 @@ pub enum ServiceReport {
 
 /// The reports, by the name of the unit.
 #[derive(Default, Debug)]
-pub struct ServiceReports(BTreeMap<String, ServiceReport>);
+pub struct ServiceReports(pub BTreeMap<String, ServiceReport>);
 
 impl ServiceReports {
     /// Returns the script that requests the reports; `None` if no service of `remaining` is down. `seconds` is the time
@@ -28,25 +28,6 @@ impl ServiceReports {
         let units: Vec<&str> =
             stopped.filter_map(|operation| Some(operation.change.service.as_ref()?.unit.as_str())).collect();
         (!units.is_empty()).then(|| format!("service_reports {seconds} {}\n", shell::join(units)))
-    }
-
-    /// Reads the output of the script.
-    pub fn parse(output: &str, filter: &OutputFilter) -> ServiceReports {
-        let mut reports = BTreeMap::new();
-        let mut last = None;
-        for line in output.lines() {
-            if let Some(words) = line.strip_prefix("> ") {
-                if let Some(ServiceReport::Stopped(lines)) = last.as_ref().and_then(|unit| reports.get_mut(unit)) {
-                    lines.push(filter.filter_program_output(words));
-                }
-            } else if let Some((unit, words)) = line.strip_prefix("skipped ").and_then(|rest| rest.split_once(' ')) {
-                reports.insert(unit.to_owned(), ServiceReport::Skipped(words.to_owned()));
-            } else if let Some(unit) = line.strip_prefix("stopped ") {
-                reports.insert(unit.to_owned(), ServiceReport::Stopped(Vec::new()));
-                last = Some(unit.to_owned());
-            }
-        }
-        ServiceReports(reports)
     }
 
     pub fn get(&self, unit: &str) -> Option<&ServiceReport> {

@@ -3,7 +3,7 @@
 use super::HostRunner;
 use super::observer::HostRunEvent;
 use crate::catalogue::BrokenNode;
-use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
+use crate::node::{NodeFailure, NodeSession, NodeTarget};
 use std::sync::{Arc, LazyLock};
 use suil_base::core::{Problem, clock, problem::ProblemKind};
 use tokio::sync::{Notify, OwnedSemaphorePermit, Semaphore};
@@ -29,8 +29,7 @@ impl<T> From<BrokenNode> for NodeResult<T> {
             Some(place) => problem.note_at(more.what, place),
             None => problem.note(more.what),
         });
-        let failure = NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) };
-        NodeResult { node: name, answer: Err(failure), seconds: 0.0 }
+        NodeResult { node: name, answer: Err(NodeFailure::local(problem)), seconds: 0.0 }
     }
 }
 
@@ -40,30 +39,28 @@ impl HostRunner {
     pub(super) async fn for_each_node<T, W, F>(&self, targets: Vec<NodeTarget>, work: W) -> Vec<NodeResult<T>>
     where
         T: Send + 'static,
-        W: Fn(NodeSession) -> F + Clone + Send + 'static,
+        W: FnOnce(HostRunner, NodeSession) -> F + Clone + Send + 'static,
         F: Future<Output = Result<T, NodeFailure>> + Send,
     {
         let targets = targets.into_iter().map(|target| (target.node.clone(), target)).collect();
-        let work = move |runner: HostRunner, target: NodeTarget, _| {
-            let work = work.clone();
-            async move {
-                let started = clock::instant();
-                let opening = open_session(&runner, &target);
-                let visit = async move {
-                    let session = opening.await?;
-                    work(session).await
-                };
-                let answer = runner.limit_reading(&target, visit).await;
-                answer.as_ref().err().into_iter().for_each(|failure| runner.context.unreachable.add(&target, failure));
-                runner.observer.event(&HostRunEvent::Planned { node: &target.node, well: answer.is_ok() });
-                (answer.map_err(|failure| complete_advice(&runner, failure)), started.elapsed().as_secs_f64())
+        let work = move |runner: HostRunner, target: NodeTarget, _| async move {
+            let started = clock::instant();
+            let visit = async {
+                let session = open_session(&runner, &target).await?;
+                work(runner.clone(), session).await
+            };
+            let answer = runner.limit_reading(&target, visit).await;
+
+            if let Err(failure) = &answer {
+                runner.context.unreachable.add(&target, failure);
             }
+            runner.observer.event(&HostRunEvent::Planned { node: &target.node, well: answer.is_ok() });
+            (answer.map_err(|failure| complete_advice(&runner, failure)), started.elapsed().as_secs_f64())
         };
+
         let ended = self.run_tasks(targets, work).await.into_iter();
         let result = |(node, ended): (String, Result<_, Problem>)| {
-            let (answer, seconds) = ended.unwrap_or_else(|problem| {
-                (Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) }), 0.0)
-            });
+            let (answer, seconds) = ended.unwrap_or_else(|problem| (Err(NodeFailure::local(problem)), 0.0));
             NodeResult { node, answer, seconds }
         };
         ended.map(result).collect()
@@ -100,7 +97,7 @@ impl HostRunner {
     where
         N: Send + 'static,
         T: Send + 'static,
-        W: Fn(HostRunner, N, bool) -> F + Clone + Send + 'static,
+        W: FnOnce(HostRunner, N, bool) -> F + Clone + Send + 'static,
         F: Future<Output = T> + Send,
     {
         let parallel = self.context.context.pool.limit_parallel(self.options.parallel);
@@ -178,8 +175,7 @@ fn complete_advice(runner: &HostRunner, mut failure: NodeFailure) -> NodeFailure
 
 /// The failure of a node whose work was stopped on request.
 pub fn explain_stop(node: &str, when: &str) -> NodeFailure {
-    let problem = Problem::new(format!("node `{node}`: stopped {when}")).kind(ProblemKind::Interrupted);
-    NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) }
+    NodeFailure::local(Problem::new(format!("node `{node}`: stopped {when}")).kind(ProblemKind::Interrupted))
 }
 
 #[cfg(test)]

@@ -56,3 +56,10 @@ impl HostRunObserver for ObserverPair {
         self.1.event(event);
     }
 }
+
+/// Ignores all events, for work that the user does not see.
+pub(super) struct SilentObserver;
+
+impl HostRunObserver for SilentObserver {
+    fn event(&self, _event: &HostRunEvent<'_>) {}
+}

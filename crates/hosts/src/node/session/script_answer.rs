@@ -4,7 +4,7 @@ use crate::resource::Fields;
 use crate::resource::fact::take_answer_records;
 use suil_base::core::Mask;
 
-/// A field `text` is for people, and is masked. Other fields are not, so that no secret can change a verdict.
+/// The fields `text` and `subject` are shown to people, and are masked. Other fields are not, so that no secret can change a verdict.
 #[derive(Clone, PartialEq, Eq, Debug, Fields)]
 pub enum ScriptAnswer {
     /// A rollback has brought all files back.
@@ -29,6 +29,9 @@ pub enum ScriptAnswer {
     /// A guard has ended the operation, for this reason.
     #[field(answer = "no_longer_needed")]
     NoLongerNeeded { text: String },
+    /// A guard could not tell whether its command is needed, so the command was not run.
+    #[field(answer = "guard_unsure")]
+    GuardUnsure,
     /// The mark differs after each start of the machine.
     #[field(answer = "boot")]
     Boot { mark: String },
@@ -40,6 +43,22 @@ pub enum ScriptAnswer {
     /// No login would work after a boot, for this reason.
     #[field(answer = "locked_out")]
     LockedOut { text: String },
+
+    /// A result of the health check with this number. `word` and `text` are its start and its rest, as in `fails` and ` no answer`.
+    #[field(answer = "health")]
+    Health { check: u64, subject: String, word: String, text: String },
+    /// The units and their ports, for `RunningServices::parse`.
+    #[field(answer = "services")]
+    Services { listing: String },
+    /// This firewall does not open the port in `text`.
+    #[field(answer = "hidden_port")]
+    HiddenPort { firewall: String, text: String },
+    /// systemd has not started this unit, because the condition in `text` is not met.
+    #[field(answer = "service_skipped")]
+    ServiceSkipped { unit: String, text: String },
+    /// This unit has stopped, and `text` is the end of its log.
+    #[field(answer = "service_ended")]
+    ServiceEnded { unit: String, text: Vec<String> },
 
     /// The file that this operation rewrites is as its package has installed it.
     #[field(answer = "packaged_file")]
@@ -60,8 +79,10 @@ impl ScriptAnswer {
     pub(super) fn take_from(stdout: &mut Vec<u8>, mask: &Mask) -> Vec<ScriptAnswer> {
         let mut records = take_answer_records(stdout);
         for fields in &mut records {
-            if let Some(text) = fields.text("text") {
-                fields.set("text", mask.apply(&text));
+            for name in ["text", "subject"] {
+                if let Some(text) = fields.text(name) {
+                    fields.set(name, mask.apply(&text));
+                }
             }
         }
         records.iter().filter_map(|fields| ScriptAnswer::parse(fields).ok()).collect()

@@ -3,13 +3,13 @@
 use super::{HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, shorten_unit};
 use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
-use crate::resource::node_text::OutputFilter;
+use crate::resource::services::wanted_states::find_wanted_states;
 use crate::resource::{HealthProbe, ResourceId, find_health_settings};
 use iri_string::types::IriStr;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
-use suil_base::core::{Mask, PlainValue, shell};
+use suil_base::core::{Mask, shell};
 
 /// How long a web request may take.
 const USUAL_ANSWER: Duration = Duration::from_secs(5);
@@ -131,8 +131,8 @@ impl HealthAnswers {
         )
     }
 
-    pub fn expect_success(&mut self, name: &str, url: &str) {
-        self.0.entry(name.to_owned()).or_default().insert(url.to_owned(), "works".to_owned());
+    pub fn insert(&mut self, name: &str, url: &str, answer: &str) {
+        self.0.entry(name.to_owned()).or_default().insert(url.to_owned(), answer.to_owned());
     }
 
     pub fn find(&self, name: &str, url: &str) -> Option<&String> {
@@ -193,9 +193,8 @@ impl DesiredState {
     fn turns_off(&self, id: &ResourceId) -> bool {
         self.resources().filter(|resource| resource.kind() == id.kind() && resource.name() == id.name()).any(
             |resource| {
-                let wanted = resource.wanted();
-                wanted.get("running") == Some(&PlainValue::Bool(false))
-                    || wanted.get("ensure").is_some() && !resource.is_wanted()
+                find_wanted_states(&**resource).running == Some(false)
+                    || resource.wanted().get("ensure").is_some() && !resource.is_wanted()
             },
         )
     }
@@ -241,31 +240,6 @@ impl HealthChecks {
     pub fn list_failed_probes(&self, baseline: &HealthReading, now: &HealthReading) -> FailedProbes {
         let intents = ServiceIntents { has_changes: true, ..ServiceIntents::default() };
         list_probes(&self.find_losses(baseline, now, &intents))
-    }
-
-    /// Applies the filter to the last lines of the failed tests in the output of that script.
-    pub fn filter_messages(output: &str, filter: &OutputFilter) -> String {
-        const FAILURE: &str = "\t\tfails ";
-
-        let filter_line = |line: &str| match line.split_once(FAILURE) {
-            Some((number, message)) => {
-                format!("{number}{FAILURE}{}\n", filter.filter_program_output(message).trim_end())
-            }
-            None => format!("{line}\n"),
-        };
-        output.lines().map(filter_line).collect()
-    }
-
-    pub(super) fn parse_answers(&self, output: &str) -> HealthAnswers {
-        let mut answers = HealthAnswers::default();
-        for line in output.lines() {
-            if let [number, url, answer] = line.splitn(3, '\t').collect::<Vec<_>>()[..]
-                && let Some(check) = number.parse().ok().and_then(|number: usize| self.0.get(number))
-            {
-                answers.0.entry(check.name.clone()).or_default().insert(url.to_owned(), answer.trim().to_owned());
-            }
-        }
-        answers
     }
 
     /// The checks that the node could not read, because it has no program for web requests.
@@ -426,9 +400,9 @@ mod tests {
             needs: Vec::new(),
             inputs: BTreeSet::new(),
         }]);
-        let read = |answer: &str| {
-            let line = if answer.is_empty() { String::new() } else { format!("0\tthe files of http://a/\t{answer}\n") };
-            HealthReading::parse(&line, &checks)
+        let read = |answer: &str| match answer {
+            "" => HealthReading::default(),
+            _ => HealthReading::from_results(&[("sites", "the files of http://a/", answer)], ""),
         };
 
         for (old, new, wanted) in [
@@ -464,6 +438,8 @@ mod tests {
             inputs: BTreeSet::new(),
         }]);
 
+        let read = |results: &[(&str, &str, &str)]| HealthReading::from_results(results, "");
+
         // The answer before, the answer after, and whether that is a loss on a managed node and in a takeover.
         for (old, new, wanted) in [
             ("200", "502", [true, true]),
@@ -482,18 +458,23 @@ mod tests {
         ] {
             let found = ["other", "web"].map(|service| {
                 let intents = ServiceIntents { taken_over: [service.to_owned()].into(), ..ServiceIntents::default() };
-                let before = HealthReading::parse(&format!("0\thttp://a/\t{old}\n0\thttp://removed/\t200\n"), &checks);
-                let after = HealthReading::parse(&format!("0\thttp://a/\t{new}\n0\thttp://new/\t502\n"), &checks);
+                let before = read(&[("web", "http://a/", old), ("web", "http://removed/", "200")]);
+                let after = read(&[("web", "http://a/", new), ("web", "http://new/", "502")]);
                 !checks.find_losses(&before, &after, &intents).is_empty()
             });
             assert_eq!(found, wanted, "{old} → {new}");
         }
 
         // A site that moves to another port, or to HTTPS, must work there.
-        let before = HealthReading::parse("0\thttp://a/\t200\n", &checks);
-        for (old_address, losses) in [("", 1), ("0\thttp://a/\t301\n", 1), ("0\thttp://a/\t200\n", 0)] {
-            let after = HealthReading::parse(&format!("{old_address}0\thttps://a/\t404\n"), &checks);
-            assert_eq!(checks.find_losses(&before, &after, &ServiceIntents::default()).len(), losses, "{old_address}");
+        let before = read(&[("web", "http://a/", "200")]);
+        for (old_address, losses) in [(None, 1), (Some("301"), 1), (Some("200"), 0)] {
+            let mut after = read(&[("web", "https://a/", "404")]);
+            old_address.inspect(|answer| after.answers.insert("web", "http://a/", answer));
+            assert_eq!(
+                checks.find_losses(&before, &after, &ServiceIntents::default()).len(),
+                losses,
+                "{old_address:?}"
+            );
         }
     }
 

@@ -137,17 +137,7 @@ impl HealthLoss {
 impl HealthReading {
     /// The script that reads these checks, all running services, and also these `units`.
     pub fn build_script<'a>(checks: &str, units: impl IntoIterator<Item = &'a str>) -> String {
-        format!("{checks}echo services\n{}", RunningServices::build_script(units))
-    }
-
-    pub fn parse(output: &str, checks: &HealthChecks) -> HealthReading {
-        let text = format!("\n{output}");
-        let (answers, services) = text.split_once("\nservices\n").unwrap_or((&text, ""));
-        HealthReading {
-            answers: checks.parse_answers(answers),
-            services: RunningServices::parse(services),
-            ports_in_data: BTreeSet::new(),
-        }
+        checks.to_owned() + &RunningServices::build_script(units)
     }
 
     /// The part that later readings are compared with. It has no output of a check, so the node may store it.
@@ -214,5 +204,13 @@ impl HealthReading {
 
     pub fn to_json(&self) -> String {
         serde_json::to_string(self).unwrap_or_default()
+    }
+
+    /// Each result is the name of a check, a subject and its answer.
+    #[cfg(test)]
+    pub fn from_results(results: &[(&str, &str, &str)], listing: &str) -> HealthReading {
+        let mut reading = HealthReading { services: RunningServices::parse(listing), ..HealthReading::default() };
+        results.iter().for_each(|(name, subject, answer)| reading.answers.insert(name, subject, answer));
+        reading
     }
 }

@@ -233,16 +233,17 @@ impl UnitProperties<'_> {
 
 impl RunningServices {
     pub fn build_script<'a>(units: impl IntoIterator<Item = &'a str>) -> String {
-        format!("list_services {}\n", shell::join(units))
+        format!("health_services {}\n", shell::join(units))
     }
 
-    /// Ignores lines of another form.
+    /// Reads the output of `list_services`, and ignores lines of another form.
     pub fn parse(text: &str) -> RunningServices {
         let mut units = Vec::new();
         let mut properties = UnitProperties::default();
         let mut report = NodeReport::default();
 
-        for line in text.lines() {
+        // An empty line ends the properties of a unit, but the shell drops it at the end of the text.
+        for line in text.lines().chain([""]) {
             match line.split_once('=') {
                 Some(("Listener", value)) => {
                     let mut fields = value.split(' ');

@@ -179,8 +179,7 @@ mod tests {
     use crate::plan::{NodePlan, Operation, Takeover};
     use crate::resource::{ActionCode, OperationAction, ResourceChange, ServiceSettings, ServiceStep, TextDiff};
 
-    const UNIT: &str =
-        "services\nId=web.service\nNames=web.service www.service\nUnitFileState=enabled\nPartOf=all.service\n";
+    const UNIT: &str = "Id=web.service\nNames=web.service www.service\nUnitFileState=enabled\nPartOf=all.service\n";
     const UP: &str = "ActiveState=active\nSubState=running\n\n";
     const FINISHED: &str = "ActiveState=inactive\nResult=success\n\n";
     const STOPPED: &str = "ActiveState=inactive\nResult=success\n\nStopJob=web.service\n";
@@ -205,9 +204,11 @@ mod tests {
     /// The data names the port 0x51.
     fn compare(before: &str, after: &str, plan: &NodePlan) -> Option<LossWeight> {
         let checks = HealthChecks::default();
-        let baseline = HealthReading::parse(&format!("{UNIT}{before}"), &checks).to_baseline();
-        let now =
-            HealthReading { ports_in_data: [0x51].into(), ..HealthReading::parse(&format!("{UNIT}{after}"), &checks) };
+        let baseline = HealthReading::from_results(&[], &format!("{UNIT}{before}")).to_baseline();
+        let now = HealthReading {
+            ports_in_data: [0x51].into(),
+            ..HealthReading::from_results(&[], &format!("{UNIT}{after}"))
+        };
 
         let mut intents = ServiceIntents::default();
         for operation in &plan.operations {

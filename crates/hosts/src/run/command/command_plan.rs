@@ -3,7 +3,7 @@
 
 use super::excluded_updates::list_excluded_updates;
 use crate::catalogue::NodeEntry;
-use crate::node::{NodeSession, NodeTarget, UserScript};
+use crate::node::{NodeFailure, NodeSession, UserScript};
 use crate::plan::review::{Concern, PlanReview, evidence::NodeEvidence};
 use crate::plan::{
     ActionCode, CollectedFacts, CommandGuard, DesiredState, Facts, MachineRestart, NodePlan, Operation,
@@ -11,7 +11,6 @@ use crate::plan::{
 };
 use crate::rules::{Consents, Rule};
 use crate::run::HostRunner;
-use crate::run::for_each_node::NodeResult;
 use crate::run::node::lock::read_hold;
 use crate::run::planning::waiting_node::WaitingNode;
 use crate::run::read::planned_node::PlannedNode;
@@ -73,57 +72,33 @@ impl CommandSteps {
     }
 }
 
-/// The plan of a node that has no modules in this run.
-pub type SessionPlan = Result<(WaitingNode, NodePlan), Problem>;
+/// Waits for the package tools of earlier runs, and calls `plan` for a node that has no modules in this run. `entries` are sorted
+/// by name. The outer error is a failure of the session, and the inner error is a problem of the plan.
+pub(crate) async fn plan_session<F: Future<Output = Result<(PlannedNode, NodePlan), Problem>>>(
+    runner: HostRunner,
+    mut session: NodeSession,
+    entries: Arc<[NodeEntry]>,
+    plan: impl FnOnce(HostRunner, PlannedNode) -> F,
+) -> Result<Result<(WaitingNode, NodePlan), Problem>, NodeFailure> {
+    runner.wait_for_earlier_run(&mut session).await?;
+    let node = session.node().to_owned();
+    let reports = session.take_finished_work();
 
-impl HostRunner {
-    /// Connects to all `targets`, and plans the same steps for each. `entries` are sorted by name.
-    pub(crate) async fn plan_command(
-        &self,
-        targets: Vec<NodeTarget>,
-        entries: &Arc<[NodeEntry]>,
-        steps: &CommandSteps,
-    ) -> Vec<NodeResult<SessionPlan>> {
-        let (runner, steps) = (self.clone(), steps.clone());
-        self.plan_sessions(targets, entries, move |planned| plan_steps(runner.clone(), planned, steps.clone())).await
-    }
+    let planning = async move {
+        let entry = entries.get(entries.partition_point(|entry| *entry.name < *node));
+        let entry = entry.ok_or_else(|| Problem::new(format!("node `{node}` has no data")))?;
+        let (planned, plan) = plan(runner.clone(), build_planned_node(session, entry)).await?;
 
-    /// Connects to all `targets`, waits for package tools of earlier runs, and calls `plan` for each node.
-    pub(crate) async fn plan_sessions<F>(
-        &self,
-        targets: Vec<NodeTarget>,
-        entries: &Arc<[NodeEntry]>,
-        plan: impl Fn(PlannedNode) -> F + Clone + Send + 'static,
-    ) -> Vec<NodeResult<SessionPlan>>
-    where
-        F: Future<Output = Result<(PlannedNode, NodePlan), Problem>> + Send,
-    {
-        let (runner, entries) = (self.clone(), entries.clone());
-        let work = move |mut session: NodeSession| {
-            let (runner, entries, plan) = (runner.clone(), entries.clone(), plan.clone());
-            async move {
-                runner.wait_for_earlier_run(&mut session).await?;
-                let node = session.node().to_owned();
-                let reports = session.take_finished_work();
-                Ok(async move {
-                    let entry = entries.get(entries.partition_point(|entry| *entry.name < *node));
-                    let entry = entry.ok_or_else(|| Problem::new(format!("node `{node}` has no data")))?;
-                    let (planned, plan) = plan(build_planned_node(session, entry)).await?;
-
-                    let concerns = reports.into_iter().map(|report| Concern::new(Rule::OtherRun, report));
-                    let concerns = concerns.chain(plan.review.into_concerns()).collect();
-                    let review = PlanReview::new(&Consents::default(), concerns);
-                    let plan = NodePlan { node, review, ..plan };
-                    Ok((WaitingNode::new(&runner, planned, &plan, &Default::default()).await, plan))
-                }
-                .await)
-            }
-        };
-        self.for_each_node(targets, work).await
-    }
+        let concerns = reports.into_iter().map(|report| Concern::new(Rule::OtherRun, report));
+        let concerns = concerns.chain(plan.review.into_concerns()).collect();
+        let review = PlanReview::new(&Consents::default(), concerns);
+        let plan = NodePlan { node, review, ..plan };
+        Ok((WaitingNode::new(&runner, planned, &plan, &Default::default()).await, plan))
+    };
+    Ok(planning.await)
 }
 
-async fn plan_steps(
+pub(crate) async fn plan_steps(
     runner: HostRunner,
     mut planned: PlannedNode,
     steps: CommandSteps,

@@ -8,7 +8,6 @@ use crate::run::for_each_node::{NodeResult, explain_stop};
 use crate::run::observer::HostRunEvent;
 use crate::run::read::prepare::build_target;
 use crate::run::{HostRunContext, HostRunOptions, HostRunner};
-use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Problem, problem::ProblemKind};
 
@@ -79,45 +78,29 @@ pub fn build_targets(
     (targets, broken)
 }
 
-impl From<BrokenNode> for CommandReply {
-    fn from(broken: BrokenNode) -> CommandReply {
-        let NodeResult { node, answer, seconds } = broken.into();
+impl From<NodeResult<ScriptOutput>> for CommandReply {
+    fn from(NodeResult { node, answer, seconds }: NodeResult<ScriptOutput>) -> CommandReply {
         CommandReply { node, answer, later: None, seconds }
     }
 }
 
-impl HostRunner {
-    /// Runs the command on all nodes in parallel. A stop request terminates it on the nodes.
-    pub async fn run_command(&self, targets: Vec<NodeTarget>, errand: &Arc<RemoteCommand>) -> Vec<CommandReply> {
-        let (runner, errand) = (self.clone(), errand.clone());
-        let work = move |session| {
-            let (runner, errand) = (runner.clone(), errand.clone());
-            async move { run_on_node(&runner, session, &errand).await }
+impl RemoteCommand {
+    /// Runs the command on one node, and closes the session. A stop request terminates the command.
+    pub(crate) async fn run(self, runner: HostRunner, mut session: NodeSession) -> Result<ScriptOutput, NodeFailure> {
+        let node = session.node().to_owned();
+        runner.observer.event(&HostRunEvent::Phase { node: &node, phase: "running" });
+        let answer = tokio::select! {
+            answer = session.run_user_script(&self.script, self.limit) => answer,
+            () = runner.cancellation.wait_for_request() => Err(NodeFailure {
+                reason: NodeFailureReason::Limit,
+                ..explain_stop(&node, "in the middle of the command, which was terminated")
+            }),
         };
-        let found = self.for_each_node(targets, work).await;
-        let reply = |NodeResult { node, answer, seconds }| CommandReply { node, answer, later: None, seconds };
-        found.into_iter().map(reply).collect()
+        session.close().await;
+        answer.map_err(|mut failure| {
+            // The node was reached, so its address is right.
+            failure.problem.place = None;
+            failure
+        })
     }
-}
-
-async fn run_on_node(
-    runner: &HostRunner,
-    mut session: NodeSession,
-    errand: &RemoteCommand,
-) -> Result<ScriptOutput, NodeFailure> {
-    let node = session.node().to_owned();
-    runner.observer.event(&HostRunEvent::Phase { node: &node, phase: "running" });
-    let answer = tokio::select! {
-        answer = session.run_user_script(&errand.script, errand.limit) => answer,
-        () = runner.cancellation.wait_for_request() => Err(NodeFailure {
-            reason: NodeFailureReason::Limit,
-            ..explain_stop(&node, "in the middle of the command, which was terminated")
-        }),
-    };
-    session.close().await;
-    answer.map_err(|mut failure| {
-        // The node was reached, so its address is right.
-        failure.problem.place = None;
-        failure
-    })
 }

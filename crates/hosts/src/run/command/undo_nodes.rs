@@ -1,13 +1,11 @@
 //! `suil undo`: reads the journals of nodes, and plans the undo of a run. Its operations then run like the operations of an apply.
 
-use crate::catalogue::NodeEntry;
-use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget, ParkedSession};
+use crate::node::{NodeFailure, NodeSession, ParkedSession};
 use crate::plan::undo::{
     JournalListing, JournalRun, MarkerReason, NewestRun, NodeDecision, RunChoice, RunMarker, StoppedRun, TextRequest,
     UndoPlan,
 };
 use crate::plan::{EarlierName, NameChange, NodePlan, Plan};
-use crate::run::command::command_plan::SessionPlan;
 use crate::run::for_each_node::NodeResult;
 use crate::run::history::machine_names::add_earlier_runs;
 use crate::run::node::journal::read_runs::{plan_run, read_journal, read_listing};
@@ -155,7 +153,8 @@ fn split_undo(node: &str, undo: UndoPlan, force: bool) -> (NodePlan, PlannedUndo
     )
 }
 
-async fn plan_node(
+/// Plans the undo on one node.
+pub(crate) async fn plan_node(
     runner: HostRunner,
     mut node: PlannedNode,
     choice: UndoChoice,
@@ -181,6 +180,16 @@ async fn plan_node(
             Err(problem)
         }
     }
+}
+
+/// Reads the chosen runs from the journal of one node, and keeps its session for [`HostRunner::close_journals`].
+pub(crate) async fn read_chosen_runs(
+    runner: HostRunner,
+    mut session: NodeSession,
+    choice: UndoChoice,
+) -> Result<(ParkedSession, Vec<UndoPlan>), NodeFailure> {
+    let plans = plan_all_runs(&runner, &mut session, &choice).await.map_err(NodeFailure::local)?;
+    Ok((session.park().await, plans))
 }
 
 async fn plan_all_runs(
@@ -212,21 +221,6 @@ async fn plan_all_runs(
 }
 
 impl HostRunner {
-    /// Plans the undo on each node. `entries` are sorted by name.
-    pub(crate) async fn plan_undos(
-        &self,
-        targets: Vec<NodeTarget>,
-        entries: &Arc<[NodeEntry]>,
-        choice: &UndoChoice,
-        newest_runs: &NewestRuns,
-    ) -> Vec<NodeResult<SessionPlan>> {
-        let (runner, choice, newest_runs) = (self.clone(), choice.clone(), newest_runs.clone());
-        self.plan_sessions(targets, entries, move |node| {
-            plan_node(runner.clone(), node, choice.clone(), newest_runs.clone())
-        })
-        .await
-    }
-
     /// Drops the plans that would take back another run than the user means, or a round whose turn comes later. Returns the warnings.
     pub(crate) async fn keep_meant_run(
         &self,
@@ -271,21 +265,6 @@ impl HostRunner {
             }
         }
         choice.warnings
-    }
-
-    /// Reads the chosen runs of each node.
-    pub(crate) async fn read_journals(&self, targets: Vec<NodeTarget>, choice: &UndoChoice) -> Vec<NodeJournal> {
-        let (runner, choice) = (self.clone(), choice.clone());
-        let work = move |mut session| {
-            let (runner, choice) = (runner.clone(), choice.clone());
-            async move {
-                let plans = plan_all_runs(&runner, &mut session, &choice).await;
-                let plans = plans
-                    .map_err(|problem| NodeFailure { reason: NodeFailureReason::Local, problem: problem.into() })?;
-                Ok((session.park().await, plans))
-            }
-        };
-        self.for_each_node(targets, work).await
     }
 
     /// Ends the sessions that read `journals`. With `forget`, deletes the runs that were read first. Returns the

@@ -1,6 +1,6 @@
 //! `suil unlock`: shows the locks of nodes, and removes them.
 
-use crate::node::{NodeFailure, NodeLock, NodeSession, NodeTarget, ParkedSession};
+use crate::node::{NodeFailure, NodeLock, NodeSession, ParkedSession};
 use crate::run::HostRunner;
 use crate::run::for_each_node::NodeResult;
 
@@ -18,16 +18,13 @@ pub enum UnlockResult {
     Changed(NodeLock),
 }
 
-impl HostRunner {
-    /// Reads the locks of all `targets`.
-    pub async fn read_locks(&self, targets: Vec<NodeTarget>) -> Vec<LockStatus> {
-        let work = |mut session: NodeSession| async move {
-            let held = session.holder().await?;
-            Ok((session.park().await, held))
-        };
-        self.for_each_node(targets, work).await
-    }
+/// Reads the lock of one node, and keeps its session for [`HostRunner::unlock_nodes`].
+pub(crate) async fn read_lock(mut session: NodeSession) -> Result<(ParkedSession, Option<NodeLock>), NodeFailure> {
+    let held = session.holder().await?;
+    Ok((session.park().await, held))
+}
 
+impl HostRunner {
     /// Ends the sessions. With `removes`, the locks are removed before.
     pub async fn unlock_nodes(
         &self,

@@ -2,8 +2,9 @@
 
 use super::HostDriver;
 use crate::catalogue::NodeSelection;
-use crate::node::{NodeFailure, NodeFailureReason, NodeTarget, UserScript};
-use crate::run::{CommandReply, HostRunEvent, HostRunObserver, RemoteCommand};
+use crate::node::{NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput, UserScript};
+use crate::run::RemoteCommand;
+use crate::run::observer::SilentObserver;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -28,13 +29,6 @@ pub(super) enum ServerAge {
     New,
     /// suil waits only for cloud-init, since a server that does not answer may be dead.
     Unknown,
-}
-
-/// Failed attempts are expected, so the user does not see them.
-struct SilentObserver;
-
-impl HostRunObserver for SilentObserver {
-    fn event(&self, _: &HostRunEvent<'_>) {}
 }
 
 impl HostDriver {
@@ -73,19 +67,19 @@ impl HostDriver {
         begun: Instant,
         late: &mut Vec<(NodeTarget, NodeFailure)>,
     ) -> Result<Vec<NodeTarget>> {
-        let command =
-            Arc::new(RemoteCommand { script: UserScript::from_words(&[READ_STATUS.to_owned()]), limit: STATUS_LIMIT });
+        let command = RemoteCommand { script: UserScript::from_words(&[READ_STATUS.to_owned()]), limit: STATUS_LIMIT };
+        let read_status = move |runner, session| command.run(runner, session);
         let mut unknown = Vec::new();
 
         loop {
-            let replies = self
-                .runtime
-                .block_on(self.build_runner(Arc::new(SilentObserver)).run_command(booting.clone(), &command));
+            // Failed attempts are expected, so the user does not see them.
+            let runner = self.build_runner(Arc::new(SilentObserver));
+            let replies = self.runtime.block_on(runner.for_each_node(booting.clone(), read_status.clone()));
             // A context remembers the nodes that did not answer.
             self.context = Arc::new(self.context.begin_next_round(&self.context.workspace)?);
 
             for (target, reply) in std::mem::take(&mut booting).into_iter().zip(replies) {
-                match (&reply.answer, find_delay(&reply)) {
+                match (&reply.answer, find_delay(&reply.answer)) {
                     (Err(failure), _) if failure.reason == NodeFailureReason::UnknownHost => unknown.push(target),
                     (Err(failure), _) if age == ServerAge::Unknown => {
                         late.extend(failure.is_unreachable().then(|| (target, failure.clone())));
@@ -108,8 +102,8 @@ impl HostDriver {
 }
 
 /// The reason to go on waiting. cloud-init may create the login user and its sudo rule after sshd has started.
-fn find_delay(reply: &CommandReply) -> Option<&str> {
-    match &reply.answer {
+fn find_delay(answer: &Result<ScriptOutput, NodeFailure>) -> Option<&str> {
+    match answer {
         Ok(output) => (output.status == RUNNING).then_some("cloud-init is still running"),
         Err(failure) => {
             let is_refused =

@@ -2,12 +2,27 @@
 
 use super::HostDriver;
 use crate::catalogue::{self, FactSource, TemplateLookups};
-use crate::run::read::read_sources::SourceRequests;
+use crate::node::NodeTarget;
+use crate::run::for_each_node::NodeResult;
+use crate::run::read::read_sources::{SourceRequests, read_source};
 use crate::run::rounds::RoundSchedule;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use suil_base::core::Result;
 use suil_base::data::LookupQuery;
+
+impl HostDriver {
+    /// Reads the requested facts of `targets`, and stores them.
+    pub(super) fn read_sources(
+        &self,
+        targets: &[NodeTarget],
+        requests: Arc<SourceRequests>,
+    ) -> Result<Vec<NodeResult<()>>> {
+        self.visit_nodes(targets, "reading facts for lookups", move |runner, session| {
+            read_source(runner, requests, session)
+        })
+    }
+}
 
 /// Fills the fact store of one round.
 pub(super) struct FactReader<'a> {
@@ -70,13 +85,7 @@ impl FactReader<'_> {
         loop {
             let (targets, shared) =
                 (requests.build_targets(context, driver.options.login_user.as_deref()), Arc::new(requests));
-            let results = driver.visit_nodes(
-                &targets,
-                "reading facts for lookups",
-                async |runner, targets| runner.read_sources(targets, &shared).await,
-                |result| result.answer.as_ref().err(),
-            )?;
-            shared.finish(context, results);
+            shared.finish(context, driver.read_sources(&targets, shared.clone())?);
             // `facts()` of a source may need a fact of a third node.
             let Some((blocked, needed)) = shared.take_blocked() else { return Ok(()) };
             if !self.read_awaited(needed, schedule)? && blocked.count_modules() >= last_count {

@@ -23,10 +23,11 @@ pub use undo_rounds::UndoRound;
 
 pub use shard::{Shard, ShardNodes};
 
+use super::for_each_node::NodeResult;
 use super::{HostRunContext, HostRunObserver, HostRunOptions, HostRunner, PlannedRun};
 use crate::catalogue::Catalogue;
 use crate::node::transport::host_key::{self, HostKey};
-use crate::node::{NodeFailure, NodeFailureReason, NodeTarget};
+use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use suil_base::core::{Cancellation, Mask, Problem, Result, clock};
@@ -134,27 +135,29 @@ impl HostDriver {
         self.runtime.block_on(planned_run.review(self.options.purpose_of_plan()));
     }
 
-    /// Calls `work` for all targets, and again for the targets whose unknown host keys the user accepts. `work` returns
-    /// a result for each target, in their order.
-    fn visit_nodes<T>(
+    /// Calls `work` with a session of each target, and again for the targets whose unknown host keys the user accepts. The
+    /// results are in the order of the targets.
+    fn visit_nodes<T: Send + 'static, F: Future<Output = Result<T, NodeFailure>> + Send>(
         &self,
         targets: &[NodeTarget],
         title: &str,
-        work: impl AsyncFn(&HostRunner, Vec<NodeTarget>) -> Vec<T>,
-        find_failure: impl Fn(&T) -> Option<&NodeFailure>,
-    ) -> Result<Vec<T>> {
-        let visit =
-            |targets: Vec<NodeTarget>| self.run_stage(title, targets.len(), async |runner| work(runner, targets).await);
+        work: impl FnOnce(HostRunner, NodeSession) -> F + Clone + Send + 'static,
+    ) -> Result<Vec<NodeResult<T>>> {
+        let visit = |targets: Vec<NodeTarget>| {
+            self.run_stage(title, targets.len(), async |runner| runner.for_each_node(targets, work.clone()).await)
+        };
         let mut results = visit(targets.to_vec());
-        let is_unknown =
-            |result: &T| find_failure(result).is_some_and(|one| one.reason == NodeFailureReason::UnknownHost);
-        let (unknown, failed): (Vec<&NodeTarget>, Vec<&mut T>) =
-            targets.iter().zip(&mut results).filter(|(_, result)| is_unknown(result)).unzip();
+
+        let is_unknown = |failure: &NodeFailure| failure.reason == NodeFailureReason::UnknownHost;
+        let (unknown, failed): (Vec<&NodeTarget>, Vec<&mut NodeResult<T>>) = targets
+            .iter()
+            .zip(&mut results)
+            .filter(|(_, result)| result.answer.as_ref().is_err_and(is_unknown))
+            .unzip();
         if self.learn_host_keys(&unknown)? {
-            failed
-                .into_iter()
-                .zip(visit(unknown.into_iter().cloned().collect()))
-                .for_each(|(first, second)| *first = second);
+            for (first, second) in failed.into_iter().zip(visit(unknown.into_iter().cloned().collect())) {
+                *first = second;
+            }
         }
         Ok(results)
     }

@@ -2,17 +2,20 @@
 
 use super::HostDriver;
 use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSelection};
-use crate::node::NodeTarget;
-use crate::plan::{RoleRules, Rollout, RolloutLimits, node_memory::NodeHold};
-use crate::run::command::command_plan::SessionPlan;
-use crate::run::command::undo_nodes::{NodeJournal, UndoChoice};
+use crate::node::{NodeFailure, NodeSession, NodeTarget};
+use crate::plan::{NodePlan, RoleRules, Rollout, RolloutLimits, node_memory::NodeHold};
+use crate::run::command::command_plan::{plan_session, plan_steps};
+use crate::run::command::hold_nodes::change_hold;
+use crate::run::command::undo_nodes::{NodeJournal, UndoChoice, read_chosen_runs};
+use crate::run::command::unlock_nodes::read_lock;
 use crate::run::for_each_node::NodeResult;
-use crate::run::history::node_status::NodeStatus;
+use crate::run::history::node_status::{NodeStatus, read_status};
+use crate::run::read::planned_node::PlannedNode;
 use crate::run::{
     self, CommandReply, CommandSteps, HoldChange, HostRunner, LockStatus, PlannedRun, RemoteCommand, RunMode,
 };
 use std::sync::Arc;
-use suil_base::core::{OrderBy, Problems, Result, problem};
+use suil_base::core::{OrderBy, Problem, Problems, Result, problem};
 
 /// The selected nodes with only their connection settings.
 pub struct SelectedTargets {
@@ -51,16 +54,8 @@ impl HostDriver {
         command: RemoteCommand,
         title: &str,
     ) -> Result<Vec<CommandReply>> {
-        let command = Arc::new(command);
-        let mut replies = self.visit_nodes(
-            &selected.targets,
-            title,
-            async |runner, targets| runner.run_command(targets, &command).await,
-            |reply| reply.answer.as_ref().err(),
-        )?;
-        replies.extend(selected.broken.into_iter().map(CommandReply::from));
-        replies.order_by(|a, b| a.node.cmp(&b.node));
-        Ok(replies)
+        let results = self.visit_selected(selected, title, move |runner, session| command.run(runner, session))?;
+        Ok(results.into_iter().map(CommandReply::from).collect())
     }
 
     /// Plans the steps of a command that changes its nodes.
@@ -74,35 +69,27 @@ impl HostDriver {
         limits: &RolloutLimits,
         has_hooks: bool,
     ) -> Result<PlannedRun> {
-        let mut planned_run = self.plan_targets(
-            selected,
-            limits,
-            has_hooks,
-            |_| (),
-            async |runner, targets, entries| runner.plan_command(targets, entries, steps).await,
-        )?;
+        let steps = steps.clone();
+        let plan = move |runner, node| plan_steps(runner, node, steps);
+        let mut planned_run = self.plan_targets(selected, limits, has_hooks, |_| (), plan)?;
         self.review_run(&mut planned_run);
         Ok(planned_run)
     }
 
     /// Reads the chosen runs from the journals of the nodes.
     pub fn read_journals(&self, targets: &[NodeTarget], choice: &UndoChoice) -> Result<Vec<NodeJournal>> {
-        self.visit_nodes(
-            targets,
-            "connecting",
-            async |runner, targets| runner.read_journals(targets, choice).await,
-            |journal| journal.answer.as_ref().err(),
-        )
+        let choice = choice.clone();
+        self.visit_nodes(targets, "connecting", move |runner, session| read_chosen_runs(runner, session, choice))
     }
 
     /// Reads the locks of the nodes.
     pub fn read_locks(&self, selected: SelectedTargets) -> Result<Vec<LockStatus>> {
-        self.visit_selected(selected, "reading locks", async |runner, targets| runner.read_locks(targets).await)
+        self.visit_selected(selected, "reading locks", |_, session| read_lock(session))
     }
 
     /// Reads what the nodes remember of their last applies.
     pub fn read_statuses(&self, selected: SelectedTargets) -> Result<Vec<NodeResult<NodeStatus>>> {
-        self.visit_selected(selected, "connecting", async |runner, targets| runner.read_statuses(targets).await)
+        self.visit_selected(selected, "connecting", read_status)
     }
 
     /// Puts the nodes on `hold`, or lifts their holds without one.
@@ -111,38 +98,38 @@ impl HostDriver {
         selected: SelectedTargets,
         hold: Option<&NodeHold>,
     ) -> Result<Vec<NodeResult<HoldChange>>> {
-        self.visit_selected(selected, "connecting", async |runner, targets| runner.change_holds(targets, hold).await)
+        let script = hold.map_or(NodeHold::LIFT_SCRIPT.to_owned(), NodeHold::to_script);
+        self.visit_selected(selected, "connecting", move |_, session| change_hold(session, script))
     }
 
     /// Returns the results by name, including the nodes whose settings are invalid.
-    fn visit_selected<T>(
+    fn visit_selected<T: Send + 'static, F: Future<Output = Result<T, NodeFailure>> + Send>(
         &self,
         selected: SelectedTargets,
         title: &str,
-        work: impl AsyncFn(&HostRunner, Vec<NodeTarget>) -> Vec<NodeResult<T>>,
+        work: impl FnOnce(HostRunner, NodeSession) -> F + Clone + Send + 'static,
     ) -> Result<Vec<NodeResult<T>>> {
-        let mut results = self.visit_nodes(&selected.targets, title, work, |result| result.answer.as_ref().err())?;
+        let mut results = self.visit_nodes(&selected.targets, title, work)?;
         results.extend(selected.broken.into_iter().map(NodeResult::from));
         results.order_by(|a, b| a.node.cmp(&b.node));
         Ok(results)
     }
 
-    pub(super) fn plan_targets(
+    /// Calls `plan` for each node. `narrow` may drop plans before the batches are chosen.
+    pub(super) fn plan_targets<F: Future<Output = Result<(PlannedNode, NodePlan), Problem>> + Send>(
         &self,
         selected: SelectedTargets,
         limits: &RolloutLimits,
         has_hooks: bool,
         narrow: impl FnOnce(&mut PlannedRun),
-        plan: impl AsyncFn(&HostRunner, Vec<NodeTarget>, &Arc<[NodeEntry]>) -> Vec<NodeResult<SessionPlan>>,
+        plan: impl FnOnce(HostRunner, PlannedNode) -> F + Clone + Send + 'static,
     ) -> Result<PlannedRun> {
         let entries: Arc<[NodeEntry]> = selected.catalogue.entries.into();
         let mut rules = RoleRules::read(&self.context.workspace, &entries, has_hooks)?;
-        let results = self.visit_nodes(
-            &selected.targets,
-            "connecting",
-            async |runner, targets| plan(runner, targets, &entries).await,
-            |result| result.answer.as_ref().err(),
-        )?;
+        let shared_entries = entries.clone();
+        let work = move |runner, session| plan_session(runner, session, shared_entries, plan);
+        let results = self.visit_nodes(&selected.targets, "connecting", work)?;
+
         let mut planned_run = PlannedRun::default();
         for NodeResult { node, answer, .. } in results {
             planned_run.add(node, answer.map_err(Into::into).and_then(|planned| planned.map_err(Into::into)));

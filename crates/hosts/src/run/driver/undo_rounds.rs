@@ -3,7 +3,7 @@
 use super::{HostDriver, SelectedTargets};
 use crate::catalogue::{Catalogue, FactSource, NodeSelection};
 use crate::plan::{NodeCount, NodePlan, RolloutLimits};
-use crate::run::command::undo_nodes::{NewestRuns, UndoChoice};
+use crate::run::command::undo_nodes::{NewestRuns, UndoChoice, plan_node};
 use crate::run::read::read_sources::SourceRequests;
 use crate::run::{HostRunResult, PlannedRun, RunRecorder};
 use std::collections::BTreeSet;
@@ -34,9 +34,9 @@ impl HostDriver {
         let narrow = |planned_run: &mut PlannedRun| {
             warnings = self.with_runner(async |runner| runner.keep_meant_run(planned_run, choice, &newest_runs).await);
         };
-        let mut planned_run = self.plan_targets(selected, limits, true, narrow, async |runner, targets, entries| {
-            runner.plan_undos(targets, entries, choice, &newest_runs).await
-        })?;
+        let (shared_choice, shared_runs) = (choice.clone(), newest_runs.clone());
+        let plan = move |runner, node| plan_node(runner, node, shared_choice, shared_runs);
+        let mut planned_run = self.plan_targets(selected, limits, true, narrow, plan)?;
 
         let rest = choice.choose_earlier_rounds(&planned_run.plan);
         for plan in &mut planned_run.plan.nodes {
@@ -73,31 +73,20 @@ impl HostDriver {
         let unread = FactSource::list_needed(&catalogue.entries).filter(|fact| !fact.is_read);
         let Some(requests) = SourceRequests::new(unread, &BTreeSet::new()).map(Arc::new) else { return Ok(()) };
 
-        self.visit_nodes(
-            &requests.build_targets(&self.context, None),
-            "reading facts for lookups",
-            async |runner, targets| runner.read_sources(targets, &requests).await,
-            |result| result.answer.as_ref().err(),
-        )?;
+        self.read_sources(&requests.build_targets(&self.context, None), requests)?;
         Ok(())
     }
 
     /// Plans no operations, but only the checks that this `run` has left open.
     fn plan_checks(&self, selection: &NodeSelection, run: &str) -> Result<PlannedRun> {
         let plan = NodePlan { unproven_run: Some(run.to_owned()), resumes_run: true, ..NodePlan::default() };
-        let plan_node = move |planned| std::future::ready(Ok((planned, plan.clone())));
+        let give_plan = move |_, node| std::future::ready(Ok((node, plan)));
 
         let limits = RolloutLimits {
             batch: vec![NodeCount::Percent(100)],
             max_failures: Some(NodeCount::Percent(100)),
             ..RolloutLimits::default()
         };
-        self.plan_targets(
-            self.select_targets(selection)?,
-            &limits,
-            false,
-            |_| (),
-            async |runner, targets, entries| runner.plan_sessions(targets, entries, plan_node.clone()).await,
-        )
+        self.plan_targets(self.select_targets(selection)?, &limits, false, |_| (), give_plan)
     }
 }

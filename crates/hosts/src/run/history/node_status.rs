@@ -2,13 +2,12 @@
 
 use super::find_newer_work::find_lacking_run;
 use super::machine_names::read_machine_names;
-use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
+use crate::node::{NodeFailure, NodeSession};
 use crate::plan::health::UnprovenRuns;
 use crate::plan::node_memory::{AppliedRun, NodeHold, NodeMemory};
 use crate::plan::undo::{JournalListing, JournalRun};
 use crate::plan::{NewerRun, RebootFact};
 use crate::run::HostRunner;
-use crate::run::for_each_node::NodeResult;
 use crate::run::read::fact_requests::request_history;
 use suil_base::core::Problem;
 use suil_base::git::WorkPresence;
@@ -37,22 +36,14 @@ pub struct NodeStatus {
     pub other_names: Vec<String>,
 }
 
-impl HostRunner {
-    pub(crate) async fn read_statuses(&self, targets: Vec<NodeTarget>) -> Vec<NodeResult<NodeStatus>> {
-        let runner = self.clone();
-        let work = move |mut session: NodeSession| {
-            let runner = runner.clone();
-            async move {
-                let status = read_status(&runner, &mut session).await;
-                session.close().await;
-                status
-            }
-        };
-        self.for_each_node(targets, work).await
-    }
+/// Reads the status of one node, and closes the session.
+pub(crate) async fn read_status(runner: HostRunner, mut session: NodeSession) -> Result<NodeStatus, NodeFailure> {
+    let status = read_history(&runner, &mut session).await;
+    session.close().await;
+    status
 }
 
-async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<NodeStatus, NodeFailure> {
+async fn read_history(runner: &HostRunner, session: &mut NodeSession) -> Result<NodeStatus, NodeFailure> {
     let node = session.node().to_owned();
     let reboot_request = RebootFact::request();
     let requests =
@@ -61,7 +52,7 @@ async fn read_status(runner: &HostRunner, session: &mut NodeSession) -> Result<N
     let mut facts = session.read_facts(&requests, &[]).await?.facts;
     if let Some(words) = requests.iter().find_map(|request| facts.known_fields(request).err()) {
         let problem = Problem::new(format!("node `{node}`: its status cannot be read")).note(words);
-        return Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) });
+        return Err(NodeFailure::local(problem));
     }
 
     let others = NodeMemory::read(&facts).other_names.clone();

@@ -1,7 +1,7 @@
 //! Asks the node and git what the review needs to know about a plan. Nothing here decides, and a plan without operations
 //! needs no request, except with `--user`.
 
-use crate::node::{NodeFailure, NodeSession};
+use crate::node::{NodeFailure, NodeSession, ScriptAnswer};
 use crate::plan::health::{Announcement, CheckOrigin, HealthChecks, RunningServices, UnprovenRuns};
 use crate::plan::node_memory::{ListState, NodeMakeup, NodeMemory};
 use crate::plan::review::{evidence::PlanEvidence, list_obstacle_scripts};
@@ -89,7 +89,9 @@ async fn build_announcement(
     let mut services = RunningServices::default();
     if Announcement::needs_services(plan, &checks) {
         let output = session.run("listing the services", &RunningServices::build_script([]), LIMIT).await?;
-        services = RunningServices::parse(&output.stdout);
+        if let [ScriptAnswer::Services { listing }] = &output.answers[..] {
+            services = RunningServices::parse(listing);
+        }
     }
     Ok(Announcement::new(plan, desired, &checks, services))
 }

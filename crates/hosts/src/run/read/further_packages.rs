@@ -8,6 +8,17 @@ use suil_base::core::shell;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
+/// Runs one of suil's own shell functions that prints a name on each line. The names are not masked, since a secret such as `redis`
+/// would change them.
+pub(super) async fn read_names(
+    session: &mut NodeSession,
+    title: &str,
+    script: &str,
+    limit: Duration,
+) -> Result<Vec<String>, NodeFailure> {
+    Ok(session.list_names(title, script, limit).await?.stdout.lines().map(str::to_owned).collect())
+}
+
 /// Sets `further_packages` of the operations, as far as the tool can tell from the package lists that the node has. Returns
 /// the packages that these lists lack, unless an earlier operation may add their source.
 pub(crate) async fn add_further_packages(session: &mut NodeSession, plan: &mut NodePlan) -> Vec<String> {
@@ -24,16 +35,15 @@ pub(crate) async fn add_further_packages(session: &mut NodeSession, plan: &mut N
         named.extend(transaction.list_names().map(str::to_owned));
         if let Some(script) = transaction.to_preview_script(&earlier) {
             // If the connection is lost, the next step reports it.
-            let Ok(output) = session.run("listing further packages", &script, LIMIT).await else { break };
-            let names: BTreeSet<&str> = output.stdout.lines().collect();
+            let Ok(names) = read_names(session, "listing further packages", &script, LIMIT).await else { break };
 
             // One unknown name makes the whole preview fail.
             if names.is_empty() && first_source.is_none_or(|source| *id <= source) {
                 let script = transaction.to_unknown_names_script();
-                let Ok(output) = session.run("looking for the packages", &script, LIMIT).await else { break };
-                unknown.extend(output.stdout.lines().map(str::to_owned));
+                let Ok(missing) = read_names(session, "looking for the packages", &script, LIMIT).await else { break };
+                unknown.extend(missing);
             }
-            further_packages.extend(names.into_iter().map(str::to_owned).filter(|name| named.insert(name.clone())));
+            further_packages.extend(BTreeSet::from_iter(names).into_iter().filter(|name| named.insert(name.clone())));
         }
         earlier.push(transaction);
     }
@@ -62,17 +72,16 @@ pub(crate) async fn add_ending_units(session: &mut NodeSession, plan: &mut NodeP
     for operation in &mut plan.operations {
         if let Some(template) = &operation.change.removed_template {
             let script = shell::join(["list_instances", template]) + "\n";
-            let output = session.list_names("listing the instances of a template", &script, LIMIT).await?;
+            let instances = read_names(session, "listing the instances of a template", &script, LIMIT).await?;
 
-            operation.ending_units =
-                BTreeSet::from_iter(output.stdout.lines().map(str::to_owned)).into_iter().collect();
+            operation.ending_units = BTreeSet::from_iter(instances).into_iter().collect();
             operation.change.undo.states.extend(operation.ending_units.iter().cloned().map(NodeState::Unit));
         }
 
         let ActionCode::Packages(transaction) = &operation.change.action.code else { continue };
         let Some(script) = transaction.to_units_script() else { continue };
 
-        let output = session.run("listing the services of packages", &script, LIMIT).await?;
+        let output = session.list_names("listing the services of packages", &script, LIMIT).await?;
         let contents = PackageContents::parse(&output.stdout);
         operation.ending_units = contents.list_running_units().into_iter().map(|(unit, _)| unit.clone()).collect();
     }

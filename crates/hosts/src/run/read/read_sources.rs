@@ -134,16 +134,8 @@ impl SourceRequests {
     }
 }
 
-impl HostRunner {
-    /// Reads the requested facts of `targets`, and stores them.
-    pub async fn read_sources(&self, targets: Vec<NodeTarget>, requests: &Arc<SourceRequests>) -> Vec<NodeResult<()>> {
-        let (runner, requests) = (self.clone(), requests.clone());
-        let work = move |session| read_source(runner.clone(), requests.clone(), session);
-        self.for_each_node(targets, work).await
-    }
-}
-
-async fn read_source(
+/// Reads the requested facts of one node, and stores them.
+pub(crate) async fn read_source(
     runner: HostRunner,
     requests: Arc<SourceRequests>,
     mut session: NodeSession,

@@ -1,5 +1,6 @@
 //! Asks a node what the takeovers of its plan would change.
 
+use super::further_packages::read_names;
 use super::planned_node::PlannedNode;
 use crate::node::{NodeFailure, NodeSession};
 use crate::plan::{MissingPreview, NodePlan, SettingValues, SettingsPreview, Takeover};
@@ -61,9 +62,8 @@ async fn read_losses(
 
     let files = shell::join(takeover.replaced_files.iter().chain(&takeover.removed_files).map(String::as_str));
     if !files.is_empty() {
-        let output =
-            session.run("looking for files made by hand", &format!("list_handmade_files {files}\n"), LIMIT).await?;
-        takeover.handmade_files = output.stdout.lines().map(str::to_owned).collect();
+        let script = format!("list_handmade_files {files}\n");
+        takeover.handmade_files = read_names(session, "looking for files made by hand", &script, LIMIT).await?;
     }
     Ok(missing_preview)
 }

@@ -9,7 +9,8 @@ use crate::plan::ChosenWitness;
 use crate::plan::health::{HealthLoss, HealthReading, Testimony, WitnessWatch};
 use crate::run::node::checks::batch_turns::{BatchTurns, NodeTurn};
 use crate::run::node::checks::{waiting::AFTER_RESTART, witnesses::WitnessPanel};
-use crate::run::{HostRunContext, HostRunEvent, HostRunObserver, HostRunOptions, HostRunner, PlannedRun, RunMode};
+use crate::run::observer::SilentObserver;
+use crate::run::{HostRunContext, HostRunEvent, HostRunOptions, HostRunner, PlannedRun, RunMode};
 use async_trait::async_trait;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,12 +28,6 @@ pub(crate) struct RunWitnesses {
     /// The selected nodes that wait for a later round.
     deferred: BTreeSet<String>,
     turns: BatchTurns,
-}
-
-struct SilentObserver;
-
-impl HostRunObserver for SilentObserver {
-    fn event(&self, _event: &HostRunEvent<'_>) {}
 }
 
 /// Each reader has the facts that are stored at the time of this call.

@@ -2,8 +2,9 @@
 
 use crate::catalogue::{Catalogue, NodeSelection, NodeSystem};
 use crate::node::{NodeSession, NodeTarget, SessionContext};
+use crate::plan::OutputFilter;
 use crate::plan::health::{AnswerPace, HealthChecks, HealthReading, Testimony};
-use crate::run::node::checks::read_health::{OtherChecks, list_other_checks};
+use crate::run::node::checks::read_health::{OtherChecks, ask_health, list_other_checks};
 use crate::run::{HostRunner, build_target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -133,10 +134,10 @@ impl Witness {
         let script = HealthReading::build_script(&script, baseline.services.units.keys().map(String::as_str));
 
         let began = clock::instant();
-        let output = session.run("reading the health checks", &script, READING_LIMIT).await?;
+        let reading = ask_health(&mut session, &script, READING_LIMIT, &checks, &OutputFilter::default()).await?;
         self.pace.get_or_insert(AnswerPace::after_first_reading(began.elapsed()));
         self.session = Some(session);
-        Ok(HealthReading::parse(&output.stdout, &checks))
+        Ok(reading)
     }
 
     fn build_target(&self, reader: &HostRunner) -> Result<NodeTarget, Problem> {

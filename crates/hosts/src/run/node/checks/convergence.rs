@@ -1,7 +1,8 @@
 //! Compares a node with its data after the last operation, and records its facts.
 
+use crate::node::ScriptAnswer;
 use crate::plan::node_memory::escape_word;
-use crate::plan::{ServiceReports, crashing_units};
+use crate::plan::{OutputFilter, ServiceReport, ServiceReports, crashing_units};
 use crate::run::history::undone_changes::build_author_script;
 use crate::run::node::NodeRun;
 use crate::run::node::journal::read_runs;
@@ -73,15 +74,15 @@ impl NodeRun<'_> {
         let NodeRun { runner, plan, planned_node, output_filter, .. } = self;
         crashing_units::clear_restart_counts(&mut planned_node.facts, |unit| plan.restarts_unit(unit));
         let remaining = planned_node.desired.plan_again(&planned_node.facts, plan);
-        let services = match ServiceReports::build_script(&remaining, began.elapsed().as_secs() + 1) {
-            Some(script) => {
-                match planned_node.session.run("checking why services are not running", &script, REPORT_LIMIT).await {
-                    Ok(outcome) => ServiceReports::parse(&outcome.stdout, output_filter),
-                    Err(failure) => return vec![*failure.problem],
+        let mut services = ServiceReports::default();
+        if let Some(script) = ServiceReports::build_script(&remaining, began.elapsed().as_secs() + 1) {
+            match planned_node.session.run("checking why services are not running", &script, REPORT_LIMIT).await {
+                Ok(output) => {
+                    services.0.extend(output.answers.into_iter().filter_map(|answer| to_report(answer, output_filter)))
                 }
+                Err(failure) => return vec![*failure.problem],
             }
-            None => ServiceReports::default(),
-        };
+        }
 
         let facts = &planned_node.facts;
         let collected = &planned_node.collected;
@@ -107,5 +108,16 @@ impl NodeRun<'_> {
                 runner.observer.event(&HostRunEvent::RecordFailed { problem: &problem });
             }
         }
+    }
+}
+
+/// Returns the unit that an answer is about, and the reason why it is not running.
+fn to_report(answer: ScriptAnswer, filter: &OutputFilter) -> Option<(String, ServiceReport)> {
+    match answer {
+        ScriptAnswer::ServiceSkipped { unit, text } => Some((unit, ServiceReport::Skipped(text))),
+        ScriptAnswer::ServiceEnded { unit, text } => {
+            Some((unit, ServiceReport::Stopped(text.iter().map(|line| filter.filter_program_output(line)).collect())))
+        }
+        _ => None,
     }
 }

@@ -19,7 +19,7 @@ pub(crate) async fn check_login(planned_node: &mut PlannedNode) -> Result<(), No
     let Some(ScriptAnswer::LockedOut { text }) = call_function(planned_node, "boot_check").await?.pop() else {
         return Ok(());
     };
-    Err(NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(Problem::new(text)) })
+    Err(NodeFailure::local(Problem::new(text)))
 }
 
 /// The user that the files of sshd admit.

@@ -2,21 +2,25 @@
 
 use super::health_watch::HealthStart;
 use crate::catalogue::{NodeEntry, NodeSystem};
+use crate::node::{NodeFailure, NodeSession, ScriptAnswer};
 use crate::plan::health::{
     AnswerPace, CheckOrigin, HealthCheck, HealthChecks, HealthLoss, HealthReading, LossSubject, LossWeight,
-    UnprovenRuns, list_numbers,
+    RunningServices, UnprovenRuns, list_numbers,
 };
 use crate::plan::node_memory::request_unproven_runs;
 use crate::plan::undo::JournalListing;
 use crate::plan::{
-    DesiredState, ModuleFilter, ResourceId, ServiceGuard, Takeover, find_health_settings, list_unit_files,
+    DesiredState, ModuleFilter, OutputFilter, ResourceId, ServiceGuard, Takeover, find_health_settings, list_unit_files,
 };
 use crate::rules::ConsentFlag;
 use crate::run::node::{NodeRun, report};
 use crate::run::read::read_takeovers::read_settings;
 use crate::run::{HostRunner, RunMode};
 use std::collections::BTreeSet;
+use std::time::Duration;
 use suil_base::core::{Problem, clock};
+
+const TITLE: &str = "reading the health checks";
 
 /// The checks of the modules that a run does not apply.
 #[derive(Default)]
@@ -56,6 +60,34 @@ pub(crate) fn list_other_checks(runner: &HostRunner, entry: &NodeEntry, ssh_user
     other
 }
 
+/// Runs a script of [`HealthReading::build_script`]. `filter` hides private text in the last lines of failed tests.
+pub(crate) async fn ask_health(
+    session: &mut NodeSession,
+    script: &str,
+    limit: Duration,
+    checks: &HealthChecks,
+    filter: &OutputFilter,
+) -> Result<HealthReading, NodeFailure> {
+    let mut reading = HealthReading::default();
+
+    for answer in session.run(TITLE, script, limit).await?.answers {
+        match answer {
+            ScriptAnswer::Services { listing } => reading.services = RunningServices::parse(&listing),
+            ScriptAnswer::Health { check, subject, word, text } if let Some(check) = checks.0.get(check as usize) => {
+                let result = match text.strip_prefix(' ') {
+                    Some(last_line) if subject.is_empty() => {
+                        format!("{word} {}", filter.filter_program_output(last_line))
+                    }
+                    _ => word + &text,
+                };
+                reading.answers.insert(&check.name, &subject, result.trim());
+            }
+            _ => {}
+        }
+    }
+    Ok(reading)
+}
+
 impl NodeRun<'_> {
     /// Reads what works before the first operation. An idle run on a proven node asks nothing.
     pub(crate) async fn read_baseline(&mut self) -> Result<(), Problem> {
@@ -86,7 +118,9 @@ impl NodeRun<'_> {
         let began = clock::instant();
         let script = checks.build_script(None, AnswerPace::MayBeSlow);
         let script = self.build_health_script(&script, &self.state.inherited.baseline);
-        let mut start = HealthReading::parse(&self.ask_health(&script).await?, &checks);
+        let limit = self.runner.options.operation_limit;
+        let mut start =
+            ask_health(&mut self.planned_node.session, &script, limit, &checks, &self.output_filter).await?;
         let pace = AnswerPace::after_first_reading(began.elapsed());
 
         start.services.mark_wanted(&(&self.planned_node.desired.list_running_services() | &other.running_services));
@@ -180,19 +214,12 @@ impl NodeRun<'_> {
         HealthReading::build_script(checks, units)
     }
 
-    async fn ask_health(&mut self, script: &str) -> Result<String, Problem> {
-        let limit = self.runner.options.operation_limit;
-        let output = self.planned_node.session.run("reading the health checks", script, limit).await?;
-        Ok(HealthChecks::filter_messages(&output.stdout, &self.output_filter))
-    }
-
     /// Runs this script of checks, and reads the services.
     pub(super) async fn ask_checks(&mut self, checks: &str) -> Result<HealthReading, Problem> {
         let Some(health) = &self.state.health else { return Ok(HealthReading::default()) };
-        let output = self.ask_health(&self.build_health_script(checks, &health.baseline)).await?;
-
-        let health = self.state.health.as_ref();
-        Ok(health.map(|health| HealthReading::parse(&output, &health.checks)).unwrap_or_default())
+        let script = self.build_health_script(checks, &health.baseline);
+        let limit = self.runner.options.operation_limit;
+        Ok(ask_health(&mut self.planned_node.session, &script, limit, &health.checks, &self.output_filter).await?)
     }
 
     pub(crate) async fn read_health(&mut self) -> Result<HealthReading, Problem> {
@@ -215,9 +242,10 @@ impl NodeRun<'_> {
 
     /// The checks ask from the node itself, so they cannot see a firewall that came with its image.
     pub(crate) async fn warn_of_hidden_ports(&mut self) {
-        let Some(health) = self.state.health.as_ref().filter(|_| self.state.policy.mode == RunMode::Apply) else {
+        if self.state.policy.mode != RunMode::Apply {
             return;
-        };
+        }
+        let Some(health) = &self.state.health else { return };
         let Some(now) = &health.now else { return };
 
         // With `listen`, the data opens the usual port of a server without naming its number.
@@ -231,10 +259,15 @@ impl NodeRun<'_> {
             return;
         }
 
+        let script = format!("report_hidden_ports {}\n", ports.join(" "));
+        let limit = self.runner.options.operation_limit;
+
         // If the connection is lost, the next step reports it.
-        let Ok(output) = self.ask_health(&format!("list_hidden_ports {}\n", ports.join(" "))).await else { return };
-        for (port, firewall) in output.lines().filter_map(|line| line.split_once(' ')) {
-            self.warn(report::warn_of_hidden_port(&self.plan.node, port, firewall));
+        let Ok(output) = self.planned_node.session.run(TITLE, &script, limit).await else { return };
+        for answer in output.answers {
+            if let ScriptAnswer::HiddenPort { firewall, text: port } = answer {
+                self.warn(report::warn_of_hidden_port(&self.plan.node, &port, &firewall));
+            }
         }
     }
 

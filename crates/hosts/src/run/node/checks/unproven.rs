@@ -119,7 +119,7 @@ impl RunState<'_> {
         // The run has given these probes a subject that fails, so the next run must not take that for an old failure.
         for loss in damage.iter().filter(|loss| loss.is_probe) {
             if let LossSubject::Check { name, url } = &loss.subject {
-                baseline.answers.expect_success(name, url);
+                baseline.answers.insert(name, url, "works");
             }
         }
         baseline

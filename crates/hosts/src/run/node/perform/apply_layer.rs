@@ -1,6 +1,6 @@
 //! Performs an operation that runs Terraform on the control machine.
 
-use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
+use crate::node::{NodeFailure, ScriptOutput};
 use crate::plan::{Operation, SavedLayerPlan, node_memory::MemoryUpdate};
 use crate::run::layer_runner::run_blocking;
 use crate::run::node::NodeRun;
@@ -27,8 +27,7 @@ pub(super) async fn apply_layer(
     let may_take_back = !runner.options.find_consents(&node).take_back.is_empty();
     let work = move |node: &str, tell: &dyn Fn(&str)| layers.apply(node, &layer, may_take_back, tell);
     let applied = run_blocking(&node, work, &*runner.observer).await.unwrap_or_else(|problem| Err(*problem));
-    let output =
-        applied.map_err(|problem| NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) })?;
+    let output = applied.map_err(NodeFailure::local)?;
     if !after.is_empty() {
         planned_node.session.run("recording the completed triggers", &after.to_script(&node), limit).await?;
     }

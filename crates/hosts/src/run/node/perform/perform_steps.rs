@@ -6,8 +6,8 @@ use super::open_steps::OpenSteps;
 use super::operation_end::OperationEnd;
 use super::restart_machine::restart_machine;
 use super::step_sequence::{PlanStep, StepSequence, runs_alone};
-use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput, SessionStep};
-use crate::plan::{CommandGuard, Operation};
+use crate::node::{NodeFailure, NodeFailureReason, ScriptAnswer, ScriptOutput, SessionStep};
+use crate::plan::Operation;
 use crate::run::for_each_node;
 use crate::run::node::NodeRun;
 use crate::run::node::checks::access;
@@ -111,8 +111,7 @@ impl<'a> NodeRun<'a> {
 
         self.begin_step(first, open);
         if let Err(problem) = sequence.requested.record_since(&progress.pending, self) {
-            let failure = NodeFailure { reason: NodeFailureReason::Local, problem: Box::new(problem) };
-            self.end_step(Err(failure), progress, open);
+            self.end_step(Err(NodeFailure::local(problem)), progress, open);
             self.settle_steps(progress, open).await;
             return Ok(());
         }
@@ -245,7 +244,7 @@ impl<'a> NodeRun<'a> {
                 return end.result;
             }
             // A failed command may have left what its guards look for.
-            if !end.result.is_ok_and(|output| output.stderr.contains(CommandGuard::NOT_RUN)) {
+            if !end.result.is_ok_and(|output| output.has_answer(&ScriptAnswer::GuardUnsure)) {
                 step.before.drain(..std::mem::take(&mut questions));
             }
             self.report_phase(&format!("trying again after attempt {attempt}: {}", operation.change.title));

@@ -2,7 +2,7 @@
 //!
 //! The first node keeps its turn until it has passed its checks, so that a bad change stops before a second node has it.
 
-use crate::node::{NodeFailure, NodeFailureReason};
+use crate::node::NodeFailure;
 use crate::plan::Operation;
 use crate::run::node::{NodeRun, verdict};
 use std::collections::BTreeMap;
@@ -45,9 +45,8 @@ impl NodeRun<'_> {
     /// `noun` names the step in messages.
     pub(super) async fn wait_for_turn(&mut self, operation: &Operation, noun: &str) -> Result<StepTurn, NodeFailure> {
         let node = &self.plan.node;
-        let refuse = |reason: &str| NodeFailure {
-            reason: NodeFailureReason::Local,
-            problem: Box::new(Problem::new(format!("node `{node}`: its {noun} was not started, because {reason}"))),
+        let refuse = |reason: &str| {
+            NodeFailure::local(Problem::new(format!("node `{node}`: its {noun} was not started, because {reason}")))
         };
 
         let lock = self.runner.shared_steps.0.lock().await.entry(operation.resource()).or_default().clone();

@@ -202,7 +202,7 @@ impl ScriptedMachine {
         let status = if has_failed || is_reconnecting || is_cut_off || is_backing_off { 500 } else { 200 };
         let state = if has_lost_worker { "failed" } else { "active\nSubState=running" };
         let worker = format!("Id=worker.service\nUnitFileState=enabled\nActiveState={state}\n\n");
-        HealthReading::parse(&format!("1\thttp://front/\t{status}\nservices\n{worker}"), &self.list_checks())
+        HealthReading::from_results(&[("web", "http://front/", &status.to_string())], &worker)
     }
 
     /// Its unit has no `[Install]`. systemd starts it again at once after each exit.
@@ -250,7 +250,7 @@ impl ScriptedMachine {
         let is_web_broken = self.has("web", "502") || self.has("", "breaks web");
         let web = if is_web_broken || is_starting || is_dead { "502" } else { "200" };
 
-        let mut text = format!("0\t\t{page}\n1\thttp://shop/\t{web}\nservices\n");
+        let mut text = String::new();
         for (name, stopped_state, is_stopped) in [
             ("app", "failed", is_dead),
             ("web", "failed", false),
@@ -270,8 +270,8 @@ impl ScriptedMachine {
             text += &format!("Listener={address}:{port:04X} 7 app.service\n");
         }
 
-        let mut reading =
-            HealthReading { ports_in_data: [8001].into(), ..HealthReading::parse(&text, &self.list_checks()) };
+        let mut reading = HealthReading::from_results(&[("page", "", page), ("web", "http://shop/", web)], &text);
+        reading.ports_in_data = [8001].into();
         reading.services.mark_wanted(&["mailer".to_owned()].into());
         reading
     }
