@@ -1,51 +1,41 @@
-//! The command line: arguments and environment in, exit code out. Each command has its own file.
+//! The command line: arguments and environment in, exit code out.
+//!
+//! The options and the help of a command are declared beside its function in `commands`. A command has a file here if
+//! it chooses between several functions, or prepares their arguments.
 //!
 //! Nothing slow happens before a command is chosen, so that `suil --version` is instant.
 
-mod adopt;
-mod apply;
 mod command_line;
 mod completions;
-mod config;
-mod decrypt;
 mod diff;
-mod edit;
-mod encrypt;
 mod explain;
-mod facts;
 mod foreign_options;
 mod help_groups;
-mod hold;
 pub mod infra;
 mod init;
 mod install;
-mod inventory;
-mod keygen;
 mod lazy_args;
 mod man;
 mod modules;
 mod nodes;
 mod panics;
 mod plan;
-mod rekey;
-mod roles;
 mod run;
 mod runs;
-mod schema;
 mod secrets;
 mod serve;
 mod shell_completion;
-mod ssh;
-mod status;
 mod test;
-mod undo;
-mod unlock;
 mod update;
-mod validate;
 
 pub use man::json_keys::expand_key_tables;
 pub use panics::catch_panics;
 
+use crate::commands::hosts::{
+    adopt_nodes, apply_nodes, collect_facts, hold_nodes, open_session, release_node_locks, show_status, undo_runs,
+};
+use crate::commands::secrets::{decrypt_value, edit_secrets, encrypt_value, generate_key, rekey_secrets};
+use crate::commands::workspace::{export_schemas, list_roles, print_configs, print_inventory, validate_workspace};
 use crate::ui::{self, ExitKind, OutputFormat};
 use clap::{Parser, Subcommand};
 use lazy_args::LazyArgs;
@@ -53,10 +43,6 @@ use std::ffi::OsString;
 use std::path::PathBuf;
 use std::process::ExitCode;
 use suil_base::core::{Mask, PlainValue};
-
-/// Help text: how the command line names a recorded run.
-const RUN_NAMES: &str = "Name a run by its id, by a unique prefix of the id, by `latest`, or by `-1` for the one \
-                         before the latest, `-2` for the one before that.";
 
 /// Configure Linux hosts over SSH, and run Terraform or OpenTofu stacks in order
 #[derive(Parser, Debug)]
@@ -86,37 +72,37 @@ pub struct Cli {
 #[derive(Subcommand, Debug)]
 enum CliCommand {
     Plan(LazyArgs<plan::Args>),
-    Apply(LazyArgs<apply::Args>),
-    Undo(LazyArgs<undo::Args>),
-    Status(LazyArgs<status::Args>),
+    Apply(LazyArgs<apply_nodes::ApplyOptions>),
+    Undo(LazyArgs<undo_runs::UndoOptions>),
+    Status(LazyArgs<show_status::StatusOptions>),
     Run(LazyArgs<run::Args>),
-    Ssh(LazyArgs<ssh::Args>),
-    Facts(LazyArgs<facts::Args>),
+    Ssh(LazyArgs<open_session::OpenSessionOptions>),
+    Facts(LazyArgs<collect_facts::CollectFactsOptions>),
     Runs(LazyArgs<runs::Args>),
-    Hold(LazyArgs<hold::Args>),
-    Unlock(LazyArgs<unlock::Args>),
+    Hold(LazyArgs<hold_nodes::HoldOptions>),
+    Unlock(LazyArgs<release_node_locks::LockReleaseOptions>),
     Infra(LazyArgs<infra::Args>),
     Serve(LazyArgs<serve::Args>),
     Init(LazyArgs<init::Args>),
-    Adopt(LazyArgs<adopt::Args>),
-    Validate(LazyArgs<validate::Args>),
+    Adopt(LazyArgs<adopt_nodes::AdoptOptions>),
+    Validate(LazyArgs<validate_workspace::ValidateWorkspaceOptions>),
     Explain(LazyArgs<explain::Args>),
     Diff(LazyArgs<diff::Args>),
-    Config(LazyArgs<config::Args>),
+    Config(LazyArgs<print_configs::PrintConfigsOptions>),
     Nodes(LazyArgs<nodes::Args>),
-    Roles(LazyArgs<roles::Args>),
-    Inventory(LazyArgs<inventory::Args>),
-    Keygen(LazyArgs<keygen::Args>),
-    Encrypt(LazyArgs<encrypt::Args>),
-    Decrypt(LazyArgs<decrypt::Args>),
-    Edit(LazyArgs<edit::Args>),
+    Roles(LazyArgs<list_roles::ListRolesOptions>),
+    Inventory(LazyArgs<print_inventory::PrintInventoryOptions>),
+    Keygen(LazyArgs<generate_key::GenerateKeyOptions>),
+    Encrypt(LazyArgs<encrypt_value::EncryptValueOptions>),
+    Decrypt(LazyArgs<decrypt_value::DecryptValueOptions>),
+    Edit(LazyArgs<edit_secrets::EditSecretsOptions>),
     Secrets(LazyArgs<secrets::Args>),
-    Rekey(LazyArgs<rekey::Args>),
+    Rekey(LazyArgs<rekey_secrets::RekeyOptions>),
     Modules(LazyArgs<modules::Args>),
     Install(LazyArgs<install::Args>),
     Update(LazyArgs<update::Args>),
     Test(LazyArgs<test::Args>),
-    Schema(LazyArgs<schema::Args>),
+    Schema(LazyArgs<export_schemas::SchemaExportOptions>),
     Completions(LazyArgs<completions::Args>),
     Man(LazyArgs<man::Args>),
 }
@@ -177,30 +163,30 @@ fn run_command(cli: Cli) -> ExitKind {
     let context = crate::project::CliContext { workspace: cli.workspace, output, login_user: None, reason: None };
     let outcome = match cli.command {
         None => crate::commands::hosts::pick_roles::pick_roles(&context),
-        Some(CliCommand::Apply(LazyArgs(args))) => apply::run(args, &context),
+        Some(CliCommand::Apply(LazyArgs(args))) => apply_nodes::apply_nodes(args, &context),
         Some(CliCommand::Plan(LazyArgs(args))) => plan::run(args, &context),
-        Some(CliCommand::Undo(LazyArgs(args))) => undo::run(args, &context),
+        Some(CliCommand::Undo(LazyArgs(args))) => undo_runs::undo_runs(&args, &context),
         Some(CliCommand::Run(LazyArgs(args))) => run::run(args, &context),
-        Some(CliCommand::Ssh(LazyArgs(args))) => ssh::run(args, &context),
-        Some(CliCommand::Status(LazyArgs(args))) => status::run(args, &context),
-        Some(CliCommand::Hold(LazyArgs(args))) => hold::run(args, &context),
-        Some(CliCommand::Unlock(LazyArgs(args))) => unlock::run(args, &context),
-        Some(CliCommand::Config(LazyArgs(args))) => config::run(args, &context),
-        Some(CliCommand::Facts(LazyArgs(args))) => facts::run(args, &context),
-        Some(CliCommand::Adopt(LazyArgs(args))) => adopt::run(args, &context),
+        Some(CliCommand::Ssh(LazyArgs(args))) => open_session::open_session(&args, &context),
+        Some(CliCommand::Status(LazyArgs(args))) => show_status::show_status(&args, &context),
+        Some(CliCommand::Hold(LazyArgs(args))) => hold_nodes::hold_nodes(args, &context),
+        Some(CliCommand::Unlock(LazyArgs(args))) => release_node_locks::release_node_locks(args, &context),
+        Some(CliCommand::Config(LazyArgs(args))) => print_configs::print_configs(args, &context),
+        Some(CliCommand::Facts(LazyArgs(args))) => collect_facts::collect_facts(args, &context),
+        Some(CliCommand::Adopt(LazyArgs(args))) => adopt_nodes::adopt_nodes(&args, &context),
         Some(CliCommand::Explain(LazyArgs(args))) => explain::run(args, &context),
         Some(CliCommand::Diff(LazyArgs(args))) => diff::run(args, &context),
         Some(CliCommand::Nodes(LazyArgs(args))) => nodes::run(args, &context),
-        Some(CliCommand::Inventory(LazyArgs(args))) => inventory::run(args, &context),
-        Some(CliCommand::Roles(LazyArgs(args))) => roles::run(args, &context),
+        Some(CliCommand::Inventory(LazyArgs(args))) => print_inventory::print_inventory(&args, &context),
+        Some(CliCommand::Roles(_)) => list_roles::list_roles(&context),
         Some(CliCommand::Modules(LazyArgs(args))) => modules::run(args, &context),
         Some(CliCommand::Runs(LazyArgs(args))) => runs::run(args, &context),
-        Some(CliCommand::Validate(LazyArgs(args))) => validate::run(args, &context),
-        Some(CliCommand::Keygen(LazyArgs(args))) => keygen::run(args, &context),
-        Some(CliCommand::Encrypt(LazyArgs(args))) => encrypt::run(args, &context),
-        Some(CliCommand::Decrypt(LazyArgs(args))) => decrypt::run(args, &context),
-        Some(CliCommand::Edit(LazyArgs(args))) => edit::run(args, &context),
-        Some(CliCommand::Rekey(LazyArgs(args))) => rekey::run(args, &context),
+        Some(CliCommand::Validate(_)) => validate_workspace::validate_workspace(&context),
+        Some(CliCommand::Keygen(LazyArgs(args))) => generate_key::generate_key(&args, &context),
+        Some(CliCommand::Encrypt(LazyArgs(args))) => encrypt_value::encrypt_value(args, &context),
+        Some(CliCommand::Decrypt(LazyArgs(args))) => decrypt_value::decrypt_value(args, &context),
+        Some(CliCommand::Edit(LazyArgs(args))) => edit_secrets::edit_secrets(&args, &context),
+        Some(CliCommand::Rekey(LazyArgs(args))) => rekey_secrets::rekey_secrets(&args, &context),
         Some(CliCommand::Secrets(LazyArgs(args))) => secrets::run(args, &context),
         Some(CliCommand::Infra(LazyArgs(args))) => infra::run(args, &context),
         Some(CliCommand::Serve(LazyArgs(args))) => serve::run(args, &context),
@@ -208,7 +194,7 @@ fn run_command(cli: Cli) -> ExitKind {
         Some(CliCommand::Install(LazyArgs(args))) => install::run(args, &context),
         Some(CliCommand::Update(LazyArgs(args))) => update::run(args, &context),
         Some(CliCommand::Test(LazyArgs(args))) => test::run(args, &context),
-        Some(CliCommand::Schema(LazyArgs(args))) => schema::run(args, &context),
+        Some(CliCommand::Schema(LazyArgs(args))) => export_schemas::export_schemas(&args, &context),
         Some(CliCommand::Completions(LazyArgs(args))) => completions::run(args),
         Some(CliCommand::Man(LazyArgs(args))) => man::run(args, &context),
     };

@@ -1,12 +1,9 @@
 //! `suil runs` and its subcommands.
 
-mod diff;
-mod merge;
-mod prune;
 mod show;
 
 use crate::commands::CliResult;
-use crate::commands::hosts::list_host_runs;
+use crate::commands::hosts::{compare_host_runs, list_host_runs, merge_host_runs, prune_host_runs};
 use crate::project::CliContext;
 
 /// List the recorded runs, and show their details
@@ -26,9 +23,9 @@ pub struct Args {
 #[derive(clap::Subcommand, Debug)]
 enum HostRunsCommand {
     Show(show::Args),
-    Diff(diff::Args),
-    Merge(merge::Args),
-    Prune(prune::Args),
+    Diff(compare_host_runs::CompareHostRunsOptions),
+    Merge(merge_host_runs::MergeHostRunsOptions),
+    Prune(prune_host_runs::PruneHostRunsOptions),
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
@@ -36,8 +33,8 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
     match command {
         None => list_host_runs::list_host_runs(&nodes, limit, context),
         Some(HostRunsCommand::Show(args)) => show::run(args, context),
-        Some(HostRunsCommand::Diff(args)) => diff::run(args, context),
-        Some(HostRunsCommand::Merge(args)) => merge::run(args, context),
-        Some(HostRunsCommand::Prune(args)) => prune::run(args, context),
+        Some(HostRunsCommand::Diff(args)) => compare_host_runs::compare_host_runs(&args, context),
+        Some(HostRunsCommand::Merge(args)) => merge_host_runs::merge_host_runs(&args, context),
+        Some(HostRunsCommand::Prune(args)) => prune_host_runs::prune_host_runs(&args, context),
     }
 }

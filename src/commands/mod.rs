@@ -1,4 +1,4 @@
-//! The commands. Command lines are parsed in `cli`; output is formatted in `ui`.
+//! The commands, each with its options and its help. `cli` lists them and calls one; output is formatted in `ui`.
 
 mod confirm_apply;
 pub mod editor;
@@ -14,6 +14,10 @@ pub mod workspace;
 
 use crate::ui::ExitKind;
 use suil_base::core::Problems;
+
+/// Help text: how the command line names a recorded run.
+const RUN_NAMES: &str = "Name a run by its id, by a unique prefix of the id, by `latest`, or by `-1` for the one \
+                         before the latest, `-2` for the one before that.";
 
 /// The result of a command: an exit code, or all problems of the stage that failed.
 pub type CliResult = Result<ExitKind, Problems>;

@@ -3,7 +3,6 @@
 use super::host_cache::{CachedHostRun, HostCache, HostSnapshot, NodeOverview};
 use super::server_state::ServerState;
 use crate::commands::workspace::list_nodes::node_row_to_plain_value;
-use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{OrderBy, PlainValue, clock};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -62,95 +61,70 @@ pub fn node_to_plain_value(line: &NodeOverview, seen: &HostSnapshot) -> PlainVal
     row
 }
 
-pub async fn list_nodes(State(server): State<Arc<ServerState>>, asked: QueryParams) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &["q"])?;
-            let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
-            let seen = read_host_snapshot(server)?;
-            let fits = |one: &&NodeOverview| {
-                words.split_whitespace().all(|word| {
-                    one.row.name.contains(word) || one.row.roles.iter().any(|role| role.to_lowercase().contains(word))
-                })
-            };
-            let mut found: Vec<&NodeOverview> = seen.nodes.iter().filter(fits).collect();
-            found.order_by(|a, b| a.row.name.cmp(&b.row.name));
-            page.paginate(found, |one| one.row.name.clone(), |one| node_to_plain_value(one, &seen))
-                .into_api_result("nodes")
+pub fn list_nodes(server: &Arc<ServerState>, asked: QueryParams) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &["q"])?;
+    let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
+    let seen = read_host_snapshot(server)?;
+    let fits = |one: &&NodeOverview| {
+        words.split_whitespace().all(|word| {
+            one.row.name.contains(word) || one.row.roles.iter().any(|role| role.to_lowercase().contains(word))
         })
-        .await
+    };
+    let mut found: Vec<&NodeOverview> = seen.nodes.iter().filter(fits).collect();
+    found.order_by(|a, b| a.row.name.cmp(&b.row.name));
+    page.paginate(found, |one| one.row.name.clone(), |one| node_to_plain_value(one, &seen)).into_api_result("nodes")
 }
 
 /// A node with its newest runs.
-pub async fn get_node(State(server): State<Arc<ServerState>>, PathParams(name): PathParams<String>) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let seen = read_host_snapshot(server)?;
-            let mut node = node_to_plain_value(find_node(&seen, &name)?, &seen);
-            let runs = seen.runs.iter().filter_map(|past| {
-                let (_, end) = past.ends.iter().find(|(node, _)| *node == name)?;
-                let mut row = host_run_to_plain_value(past);
-                row.set("outcome", &end.outcome);
-                row.set("operations", end.operations);
-                row.set("planned", end.planned);
-                Some(row)
-            });
-            node.set("runs", runs.take(50).collect::<PlainValue>());
-            // If the tree cannot be read, the routes for stacks report it.
-            let indexed_graph = server.current_graph().ok();
-            let (needs, users) =
-                indexed_graph.as_ref().map(|known| known.edges(VertexKind::Node, &name)).unwrap_or_default();
-            node.set("depends_on", PlainValue::from_serialize(&needs));
-            node.set("depended_on_by", PlainValue::from_serialize(&users));
-            Ok(ApiResponse(node))
-        })
-        .await
+pub fn get_node(server: &Arc<ServerState>, PathParams(name): PathParams<String>) -> ApiResult {
+    let seen = read_host_snapshot(server)?;
+    let mut node = node_to_plain_value(find_node(&seen, &name)?, &seen);
+    let runs = seen.runs.iter().filter_map(|past| {
+        let (_, end) = past.ends.iter().find(|(node, _)| *node == name)?;
+        let mut row = host_run_to_plain_value(past);
+        row.set("outcome", &end.outcome);
+        row.set("operations", end.operations);
+        row.set("planned", end.planned);
+        Some(row)
+    });
+    node.set("runs", runs.take(50).collect::<PlainValue>());
+    // If the tree cannot be read, the routes for stacks report it.
+    let indexed_graph = server.current_graph().ok();
+    let (needs, users) = indexed_graph.as_ref().map(|known| known.edges(VertexKind::Node, &name)).unwrap_or_default();
+    node.set("depends_on", PlainValue::from_serialize(&needs));
+    node.set("depended_on_by", PlainValue::from_serialize(&users));
+    Ok(ApiResponse(node))
 }
 
 /// The modules of a node, with their public data and their resources.
-pub async fn list_node_modules(
-    State(server): State<Arc<ServerState>>,
-    PathParams(name): PathParams<String>,
-) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            find_node(&*read_host_snapshot(server)?, &name)?;
-            Ok(ApiResponse(PlainValue::from_iter([("modules", find_hosts(server)?.describe_modules(&name)?)])))
-        })
-        .await
+pub fn list_node_modules(server: &Arc<ServerState>, PathParams(name): PathParams<String>) -> ApiResult {
+    find_node(&*read_host_snapshot(server)?, &name)?;
+    Ok(ApiResponse(PlainValue::from_iter([("modules", find_hosts(server)?.describe_modules(&name)?)])))
 }
 
 /// The runs over nodes, the newest first.
-pub async fn list_host_runs(State(server): State<Arc<ServerState>>, asked: QueryParams) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &[])?;
-            let seen = read_host_snapshot(server)?;
-            let start = match &page.after {
-                None => 0,
-                Some(after) => seen
-                    .runs
-                    .iter()
-                    .position(|past| past.run.id == *after)
-                    .map(|at| at + 1)
-                    .ok_or_else(|| ApiError::invalid("`cursor` is not a known run"))?,
-            };
-            let some: Vec<&Arc<CachedHostRun>> = seen.runs.iter().skip(start).take(page.limit).collect();
-            let next = (seen.runs.len() > start + some.len()).then(|| some.last().map(|past| past.run.id.clone()));
-            let items = some.iter().map(|past| host_run_to_plain_value(past)).collect();
-            ResultPage { items, next: next.flatten(), total: Some(seen.runs.len()) }.into_api_result("runs")
-        })
-        .await
+pub fn list_host_runs(server: &Arc<ServerState>, asked: QueryParams) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &[])?;
+    let seen = read_host_snapshot(server)?;
+    let start = match &page.after {
+        None => 0,
+        Some(after) => seen
+            .runs
+            .iter()
+            .position(|past| past.run.id == *after)
+            .map(|at| at + 1)
+            .ok_or_else(|| ApiError::invalid("`cursor` is not a known run"))?,
+    };
+    let some: Vec<&Arc<CachedHostRun>> = seen.runs.iter().skip(start).take(page.limit).collect();
+    let next = (seen.runs.len() > start + some.len()).then(|| some.last().map(|past| past.run.id.clone()));
+    let items = some.iter().map(|past| host_run_to_plain_value(past)).collect();
+    ResultPage { items, next: next.flatten(), total: Some(seen.runs.len()) }.into_api_result("runs")
 }
 
 /// A run over nodes: the result of each node, and its plan.
-pub async fn get_host_run(State(server): State<Arc<ServerState>>, PathParams(id): PathParams<String>) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let seen = read_host_snapshot(server)?;
-            let past = seen.runs.iter().find(|past| past.run.id == id);
-            let past = past.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
-            Ok(ApiResponse(past.run.report()?.to_plain_value(&past.run)))
-        })
-        .await
+pub fn get_host_run(server: &Arc<ServerState>, PathParams(id): PathParams<String>) -> ApiResult {
+    let seen = read_host_snapshot(server)?;
+    let past = seen.runs.iter().find(|past| past.run.id == id);
+    let past = past.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
+    Ok(ApiResponse(past.run.report()?.to_plain_value(&past.run)))
 }

@@ -3,7 +3,6 @@
 use super::node_routes::{host_run_to_plain_value, node_to_plain_value};
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use axum::extract::State;
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, Problems};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -18,18 +17,14 @@ const FEW: usize = 10;
 /// The number of failed applies that are searched for stacks which have not recovered.
 const FAILED_RUNS: u32 = 50;
 
-pub async fn get_overview(State(server): State<Arc<ServerState>>, visible: VisibleRepos) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            Ok(ApiResponse(PlainValue::from_iter([
-                ("name", PlainValue::from(server.name())),
-                ("suil", PlainValue::from(env!("CARGO_PKG_VERSION"))),
-                ("token", PlainValue::from(server.token.is_some())),
-                ("infra", summarize_stacks(server, &visible)?),
-                ("hosts", summarize_nodes(server)),
-            ])))
-        })
-        .await
+pub fn get_overview(server: &Arc<ServerState>, visible: VisibleRepos) -> ApiResult {
+    Ok(ApiResponse(PlainValue::from_iter([
+        ("name", PlainValue::from(server.name())),
+        ("suil", PlainValue::from(env!("CARGO_PKG_VERSION"))),
+        ("token", PlainValue::from(server.token.is_some())),
+        ("infra", summarize_stacks(server, &visible)?),
+        ("hosts", summarize_nodes(server)),
+    ])))
 }
 
 fn problems_to_plain_value(problems: &Problems) -> PlainValue {

@@ -6,11 +6,11 @@ use super::server_state::ServerState;
 use super::{metrics, module_routes, node_routes, overview, repo_scope, run_routes, stack_routes};
 use crate::ui::page;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Request, State};
+use axum::extract::{FromRequestParts, Request, State};
 use axum::http::{HeaderMap, Method, StatusCode, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
-use axum::routing::get;
+use axum::routing::{MethodRouter, get};
 use axum::{Extension, Router};
 use std::net::{IpAddr, SocketAddr};
 use std::sync::{Arc, LazyLock};
@@ -39,27 +39,27 @@ pub fn build_router(server: Arc<ServerState>) -> Router {
         .route("/", get(get_app))
         .route("/metrics", get(metrics::get_metrics))
         .route("/v1/me", get(get_login_state))
-        .route("/v1/overview", get(overview::get_overview))
-        .route("/v1/repos", get(stack_routes::list_repos))
-        .route("/v1/repos/{owner}/{name}", get(stack_routes::get_repo))
-        .route("/v1/repos/{owner}/{name}/graph", get(stack_routes::get_graph))
-        .route("/v1/repos/{owner}/{name}/stacks", get(stack_routes::list_stacks))
-        .route("/v1/repos/{owner}/{name}/runs", get(run_routes::list_repo_runs))
-        .route("/v1/runs", get(run_routes::list_runs))
+        .route("/v1/overview", get_blocking(overview::get_overview))
+        .route("/v1/repos", get_blocking(stack_routes::list_repos))
+        .route("/v1/repos/{owner}/{name}", get_blocking(stack_routes::get_repo))
+        .route("/v1/repos/{owner}/{name}/graph", get_blocking(stack_routes::get_graph))
+        .route("/v1/repos/{owner}/{name}/stacks", get_blocking(stack_routes::list_stacks))
+        .route("/v1/repos/{owner}/{name}/runs", get_blocking(run_routes::list_repo_runs))
+        .route("/v1/runs", get_blocking(run_routes::list_runs))
         .route("/v1/runs/{id}", get(run_routes::get_run))
-        .route("/v1/runs/{id}/stacks/{key}/plan", get(run_routes::get_plan_text))
-        .route("/v1/stacks/{id}", get(stack_routes::get_stack))
-        .route("/v1/stacks/{id}/runs", get(run_routes::list_runs_of_stack))
-        .route("/v1/locks", get(stack_routes::list_locks))
-        .route("/v1/drift", get(stack_routes::list_drift))
-        .route("/v1/modules", get(module_routes::list_modules))
-        .route("/v1/modules/{id}", get(module_routes::get_module))
-        .route("/v1/audit", get(run_routes::list_audit))
-        .route("/v1/nodes", get(node_routes::list_nodes))
-        .route("/v1/nodes/{name}", get(node_routes::get_node))
-        .route("/v1/nodes/{name}/modules", get(node_routes::list_node_modules))
-        .route("/v1/node-runs", get(node_routes::list_host_runs))
-        .route("/v1/node-runs/{id}", get(node_routes::get_host_run))
+        .route("/v1/runs/{id}/stacks/{key}/plan", get_blocking(run_routes::get_plan_text))
+        .route("/v1/stacks/{id}", get_blocking(stack_routes::get_stack))
+        .route("/v1/stacks/{id}/runs", get_blocking(run_routes::list_runs_of_stack))
+        .route("/v1/locks", get_blocking(stack_routes::list_locks))
+        .route("/v1/drift", get_blocking(stack_routes::list_drift))
+        .route("/v1/modules", get_blocking(module_routes::list_modules))
+        .route("/v1/modules/{id}", get_blocking(module_routes::get_module))
+        .route("/v1/audit", get_blocking(run_routes::list_audit))
+        .route("/v1/nodes", get_blocking(node_routes::list_nodes))
+        .route("/v1/nodes/{name}", get_blocking(node_routes::get_node))
+        .route("/v1/nodes/{name}/modules", get_blocking(node_routes::list_node_modules))
+        .route("/v1/node-runs", get_blocking(node_routes::list_host_runs))
+        .route("/v1/node-runs/{id}", get_blocking(node_routes::get_host_run))
         .layer(from_fn_with_state(server.clone(), repo_scope::limit_to_repository));
     let [github_open, github_closed] = server.github_api.clone().map(github_routes::build_routes).unwrap_or_default();
     let (open, closed) = (open.merge(github_open), closed.merge(github_closed));
@@ -70,6 +70,20 @@ pub fn build_router(server: Arc<ServerState>) -> Router {
         .method_not_allowed_fallback(async || ApiError::read_only())
         .layer(from_fn_with_state(server.clone(), check_host_and_set_headers))
         .with_state(server)
+}
+
+/// A GET route whose handler reads files or the store, and therefore runs on a separate thread. `Parts` is what the
+/// handler needs from the request: one extractor, such as `QueryParams`, or a tuple of them.
+fn get_blocking<Parts, Answer>(
+    handler: fn(&Arc<ServerState>, Parts) -> Result<Answer, ApiError>,
+) -> MethodRouter<Arc<ServerState>>
+where
+    Parts: FromRequestParts<Arc<ServerState>> + Send + 'static,
+    Answer: IntoResponse + Send + 'static,
+{
+    get(move |State(server): State<Arc<ServerState>>, parts: Parts| {
+        server.run_blocking(move |server| handler(server, parts))
+    })
 }
 
 /// Refuses unknown host names, and sets the headers of every response.

@@ -63,42 +63,25 @@ pub fn runs_to_plain_value(store: &dyn Store, runs: &[StackRunRow]) -> Result<Ve
     Ok(runs.iter().map(|run| run.to_plain_value(counts.get(&run.id).unwrap_or(&Vec::new()))).collect())
 }
 
-pub async fn list_runs(State(server): State<Arc<ServerState>>, visible: VisibleRepos, asked: QueryParams) -> ApiResult {
-    server.run_blocking(move |server| read_run_page(server, &asked, server.repo_names(&visible)?, None)).await
+pub fn list_runs(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
+    read_run_page(server, &asked, server.repo_names(&visible)?, None)
 }
 
-pub async fn list_repo_runs(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams((owner, name)): PathParams<(String, String)>,
-    asked: QueryParams,
+pub fn list_repo_runs(
+    server: &Arc<ServerState>,
+    (visible, PathParams((owner, name)), asked): (VisibleRepos, PathParams<(String, String)>, QueryParams),
 ) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let graph = stack_routes::find_served_graph(server, &visible, &owner, &name)?;
-            read_run_page(
-                server,
-                &asked,
-                server.repo_filter(&graph.graph.repo).map(|repo| vec![repo.to_lowercase()]),
-                None,
-            )
-        })
-        .await
+    let graph = stack_routes::find_served_graph(server, &visible, &owner, &name)?;
+    read_run_page(server, &asked, server.repo_filter(&graph.graph.repo).map(|repo| vec![repo.to_lowercase()]), None)
 }
 
-pub async fn list_runs_of_stack(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams(id): PathParams<String>,
-    asked: QueryParams,
+pub fn list_runs_of_stack(
+    server: &Arc<ServerState>,
+    (visible, PathParams(id), asked): (VisibleRepos, PathParams<String>, QueryParams),
 ) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let (graph, key) = stack_routes::find_stack(server, &visible, &id)?;
-            let repos = server.repo_filter(&graph.graph.repo).map(|repo| vec![repo.to_lowercase()]);
-            read_run_page(server, &asked, repos, Some(key))
-        })
-        .await
+    let (graph, key) = stack_routes::find_stack(server, &visible, &id)?;
+    let repos = server.repo_filter(&graph.graph.repo).map(|repo| vec![repo.to_lowercase()]);
+    read_run_page(server, &asked, repos, Some(key))
 }
 
 /// The run with this id, and its store.
@@ -121,7 +104,7 @@ pub async fn get_run(
     PathParams(id): PathParams<String>,
 ) -> ApiResult {
     if let (Some(Extension(call)), Some(api)) = (caller, &server.github_api) {
-        return runner_api::get_run(api.clone(), call, id).await;
+        return api.clone().run_blocking(move |api| runner_api::get_run(api, call, id)).await;
     }
     server.run_blocking(move |server| Ok(ApiResponse(read_run(server, &visible, &id)?))).await
 }
@@ -156,79 +139,61 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
 }
 
 /// The text of a plan, if it still exists.
-pub async fn get_plan_text(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams((id, key)): PathParams<(String, String)>,
-    asked: QueryParams,
+pub fn get_plan_text(
+    server: &Arc<ServerState>,
+    (visible, PathParams((id, key)), asked): (VisibleRepos, PathParams<(String, String)>, QueryParams),
 ) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            check_fields(&asked, &["phase"])?;
-            let phase = parse_enum_field(&asked, "phase", StackPhase::ALL)?;
-            let (store, _) = find_run_in_store(server, &visible, &id)?;
-            if !store.stacks(&id)?.iter().any(|stack| stack.stack == key) {
-                return Err(ApiError::not_found(format!("run `{id}` has no stack `{key}`")));
-            }
-            let phase = phase.unwrap_or(StackPhase::Plan);
-            let text = store.plan_text(&id, &key, phase)?;
-            let text = text.ok_or_else(|| {
-                ApiError::not_found(
-                    "the text of this plan does not exist: the plan was never made, or it is older than 30 days",
-                )
-            })?;
-            Ok(ApiResponse(PlainValue::from_iter([
-                ("run", PlainValue::from(id)),
-                ("stack", PlainValue::from(key)),
-                ("phase", PlainValue::from(phase.word())),
-                ("text", PlainValue::from(text)),
-            ])))
-        })
-        .await
+    check_fields(&asked, &["phase"])?;
+    let phase = parse_enum_field(&asked, "phase", StackPhase::ALL)?;
+    let (store, _) = find_run_in_store(server, &visible, &id)?;
+    if !store.stacks(&id)?.iter().any(|stack| stack.stack == key) {
+        return Err(ApiError::not_found(format!("run `{id}` has no stack `{key}`")));
+    }
+    let phase = phase.unwrap_or(StackPhase::Plan);
+    let text = store.plan_text(&id, &key, phase)?;
+    let text = text.ok_or_else(|| {
+        ApiError::not_found(
+            "the text of this plan does not exist: the plan was never made, or it is older than 30 days",
+        )
+    })?;
+    Ok(ApiResponse(PlainValue::from_iter([
+        ("run", PlainValue::from(id)),
+        ("stack", PlainValue::from(key)),
+        ("phase", PlainValue::from(phase.word())),
+        ("text", PlainValue::from(text)),
+    ])))
 }
 
 /// The audit log, the newest entries first.
-pub async fn list_audit(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    asked: QueryParams,
-) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &["stack", "run"])?;
-            let (stack, run) = (asked.get_non_empty("stack"), asked.get_non_empty("run"));
-            let Some(store) = server.store()? else {
-                return ResultPage::default().into_api_result("audit");
-            };
-            let own = server.repo_names(&visible)?;
-            // New entries are inserted at the front, so a cursor is the id of an entry, not its index.
-            let mut limit = page.limit + 1;
-            loop {
-                let mut entries = store.audit(stack, run, u32::try_from(limit).unwrap_or(u32::MAX))?;
-                let whole = entries.len() < limit;
-                entries.retain(|entry| own.as_ref().is_none_or(|own| own.contains(&entry.repo.to_lowercase())));
-                let start = match &page.after {
-                    None => Some(0),
-                    Some(after) => entries.iter().position(|entry| entry.id == *after).map(|at| at + 1),
-                };
-                if let Some(start) = start
-                    && (whole || entries.len() > start + page.limit)
-                {
-                    let some: Vec<&AuditEntry> = entries.iter().skip(start).take(page.limit).collect();
-                    let more = entries.len() > start + some.len();
-                    let next = some.last().filter(|_| more).map(|entry| entry.id.clone());
-                    return ResultPage {
-                        items: some.iter().map(PlainValue::from_serialize).collect(),
-                        next,
-                        total: None,
-                    }
-                    .into_api_result("audit");
-                }
-                if whole || limit > DEEPEST {
-                    return Err(ApiError::invalid("`cursor` is not a known entry of the audit"));
-                }
-                limit = limit * 2 + page.limit;
-            }
-        })
-        .await
+pub fn list_audit(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &["stack", "run"])?;
+    let (stack, run) = (asked.get_non_empty("stack"), asked.get_non_empty("run"));
+    let Some(store) = server.store()? else {
+        return ResultPage::default().into_api_result("audit");
+    };
+    let own = server.repo_names(&visible)?;
+    // New entries are inserted at the front, so a cursor is the id of an entry, not its index.
+    let mut limit = page.limit + 1;
+    loop {
+        let mut entries = store.audit(stack, run, u32::try_from(limit).unwrap_or(u32::MAX))?;
+        let whole = entries.len() < limit;
+        entries.retain(|entry| own.as_ref().is_none_or(|own| own.contains(&entry.repo.to_lowercase())));
+        let start = match &page.after {
+            None => Some(0),
+            Some(after) => entries.iter().position(|entry| entry.id == *after).map(|at| at + 1),
+        };
+        if let Some(start) = start
+            && (whole || entries.len() > start + page.limit)
+        {
+            let some: Vec<&AuditEntry> = entries.iter().skip(start).take(page.limit).collect();
+            let more = entries.len() > start + some.len();
+            let next = some.last().filter(|_| more).map(|entry| entry.id.clone());
+            return ResultPage { items: some.iter().map(PlainValue::from_serialize).collect(), next, total: None }
+                .into_api_result("audit");
+        }
+        if whole || limit > DEEPEST {
+            return Err(ApiError::invalid("`cursor` is not a known entry of the audit"));
+        }
+        limit = limit * 2 + page.limit;
+    }
 }

@@ -3,7 +3,6 @@
 use super::graph_cache::IndexedGraph;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use axum::extract::State;
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -64,41 +63,24 @@ fn repo_to_plain_value(indexed_graph: &IndexedGraph) -> PlainValue {
     ])
 }
 
-pub async fn list_repos(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    asked: QueryParams,
-) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &[])?;
-            let graphs = match server.github() {
-                None => vec![server.current_graph()?],
-                // A repository whose tree cannot be read is left out.
-                Some(github) => {
-                    let repos = served_graphs::list_visible(github, &visible)?;
-                    repos
-                        .iter()
-                        .filter_map(|repo| super::graph_cache::read_served_graph(github, repo, None).ok())
-                        .collect()
-                }
-            };
-            page.paginate(graphs, |known| known.graph.repo.clone(), |known| repo_to_plain_value(known))
-                .into_api_result("repos")
-        })
-        .await
+pub fn list_repos(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &[])?;
+    let graphs = match server.github() {
+        None => vec![server.current_graph()?],
+        // A repository whose tree cannot be read is left out.
+        Some(github) => {
+            let repos = served_graphs::list_visible(github, &visible)?;
+            repos.iter().filter_map(|repo| super::graph_cache::read_served_graph(github, repo, None).ok()).collect()
+        }
+    };
+    page.paginate(graphs, |known| known.graph.repo.clone(), |known| repo_to_plain_value(known)).into_api_result("repos")
 }
 
-pub async fn get_repo(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams((owner, name)): PathParams<(String, String)>,
+pub fn get_repo(
+    server: &Arc<ServerState>,
+    (visible, PathParams((owner, name))): (VisibleRepos, PathParams<(String, String)>),
 ) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            Ok(ApiResponse(repo_to_plain_value(&*find_served_graph(server, &visible, &owner, &name)?)))
-        })
-        .await
+    Ok(ApiResponse(repo_to_plain_value(&*find_served_graph(server, &visible, &owner, &name)?)))
 }
 
 /// The graph, with data for a drawing: waves, locks, drift, the stacks of a run.
@@ -113,49 +95,43 @@ struct GraphResponse<'a> {
     run: PlainValue,
 }
 
-pub async fn get_graph(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams((owner, name)): PathParams<(String, String)>,
-    asked: QueryParams,
+pub fn get_graph(
+    server: &Arc<ServerState>,
+    (visible, PathParams((owner, name)), asked): (VisibleRepos, PathParams<(String, String)>, QueryParams),
 ) -> Result<Response, ApiError> {
-    server
-        .run_blocking(move |server| {
-            check_fields(&asked, &["ref", "run"])?;
-            let current = find_served_graph(server, &visible, &owner, &name)?;
-            let repo = current.graph.repo.clone();
-            let indexed_graph = match asked.get_non_empty("ref") {
-                None => current,
-                Some(name) => server.tree.graph_of_revision(name, &repo)?,
-            };
-            let store = server.store()?;
-            let run = match (asked.get_non_empty("run"), &store) {
-                (None, _) => PlainValue::Null,
-                (Some(id), None) => return Err(ApiError::not_found(format!("run `{id}` does not exist"))),
-                (Some(id), Some(store)) => {
-                    let own = server.repo_filter(&repo);
-                    let run = store.run(id)?.filter(|run| own.is_none_or(|own| own.eq_ignore_ascii_case(&run.repo)));
-                    let run = run.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
-                    let mut told = runs_to_plain_value(&**store, std::slice::from_ref(&run))?.pop().unwrap_or_default();
-                    told.set("stacks", PlainValue::from_serialize(&store.stacks(id)?));
-                    told
-                }
-            };
-            let (locks, drift) = match &store {
-                Some(store) => (server.locks(&**store, &repo)?, store.drift(&repo)?),
-                None => (Vec::new(), Vec::new()),
-            };
-            let drawn = GraphResponse {
-                graph: &indexed_graph.graph,
-                waves: &indexed_graph.waves,
-                cycles: &indexed_graph.cycles,
-                locks: PlainValue::from_serialize(&locks),
-                drift: PlainValue::from_serialize(&drift),
-                run,
-            };
-            Ok(SerializedResponse(&drawn).into_response())
-        })
-        .await
+    check_fields(&asked, &["ref", "run"])?;
+    let current = find_served_graph(server, &visible, &owner, &name)?;
+    let repo = current.graph.repo.clone();
+    let indexed_graph = match asked.get_non_empty("ref") {
+        None => current,
+        Some(name) => server.tree.graph_of_revision(name, &repo)?,
+    };
+    let store = server.store()?;
+    let run = match (asked.get_non_empty("run"), &store) {
+        (None, _) => PlainValue::Null,
+        (Some(id), None) => return Err(ApiError::not_found(format!("run `{id}` does not exist"))),
+        (Some(id), Some(store)) => {
+            let own = server.repo_filter(&repo);
+            let run = store.run(id)?.filter(|run| own.is_none_or(|own| own.eq_ignore_ascii_case(&run.repo)));
+            let run = run.ok_or_else(|| ApiError::not_found(format!("run `{id}` does not exist")))?;
+            let mut told = runs_to_plain_value(&**store, std::slice::from_ref(&run))?.pop().unwrap_or_default();
+            told.set("stacks", PlainValue::from_serialize(&store.stacks(id)?));
+            told
+        }
+    };
+    let (locks, drift) = match &store {
+        Some(store) => (server.locks(&**store, &repo)?, store.drift(&repo)?),
+        None => (Vec::new(), Vec::new()),
+    };
+    let drawn = GraphResponse {
+        graph: &indexed_graph.graph,
+        waves: &indexed_graph.waves,
+        cycles: &indexed_graph.cycles,
+        locks: PlainValue::from_serialize(&locks),
+        drift: PlainValue::from_serialize(&drift),
+        run,
+    };
+    Ok(SerializedResponse(&drawn).into_response())
 }
 
 /// The rows of the store for the stacks of the tree, by key.
@@ -189,43 +165,37 @@ impl StackStoreRows {
 }
 
 /// The stacks of the tree, with removed ones if they are requested.
-pub async fn list_stacks(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams((owner, name)): PathParams<(String, String)>,
-    asked: QueryParams,
+pub fn list_stacks(
+    server: &Arc<ServerState>,
+    (visible, PathParams((owner, name)), asked): (VisibleRepos, PathParams<(String, String)>, QueryParams),
 ) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &["q", "environment", "removed"])?;
-            let indexed_graph = find_served_graph(server, &visible, &owner, &name)?;
-            let beside = StackStoreRows::read(server, &indexed_graph.graph.repo)?;
-            let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
-            let environment = asked.get_non_empty("environment");
-            let fits = |key: &str, own: &str| {
-                words.split_whitespace().all(|word| key.to_lowercase().contains(word))
-                    && environment.is_none_or(|wanted| wanted == own)
-            };
-            let mut rows: Vec<(String, Option<&Stack>)> = match asked.contains_key("removed") {
-                false => indexed_graph
-                    .own_stacks()
-                    .filter(|stack| fits(&stack.key, &stack.environment))
-                    .map(|stack| (stack.key.clone(), Some(stack)))
-                    .collect(),
-                true => {
-                    let gone = beside.seen.values().filter(|seen| seen.removed.is_some() && fits(&seen.key, ""));
-                    gone.map(|seen| (seen.key.clone(), None)).collect()
-                }
-            };
-            rows.order_by(|a, b| a.0.cmp(&b.0));
-            page.paginate(
-                rows,
-                |row| row.0.clone(),
-                |(key, stack)| beside.row(key, *stack, indexed_graph.waves.get(key).copied()),
-            )
-            .into_api_result("stacks")
-        })
-        .await
+    let page = PageRequest::from_query(&asked, &["q", "environment", "removed"])?;
+    let indexed_graph = find_served_graph(server, &visible, &owner, &name)?;
+    let beside = StackStoreRows::read(server, &indexed_graph.graph.repo)?;
+    let words = asked.get("q").map(|q| q.to_lowercase()).unwrap_or_default();
+    let environment = asked.get_non_empty("environment");
+    let fits = |key: &str, own: &str| {
+        words.split_whitespace().all(|word| key.to_lowercase().contains(word))
+            && environment.is_none_or(|wanted| wanted == own)
+    };
+    let mut rows: Vec<(String, Option<&Stack>)> = match asked.contains_key("removed") {
+        false => indexed_graph
+            .own_stacks()
+            .filter(|stack| fits(&stack.key, &stack.environment))
+            .map(|stack| (stack.key.clone(), Some(stack)))
+            .collect(),
+        true => {
+            let gone = beside.seen.values().filter(|seen| seen.removed.is_some() && fits(&seen.key, ""));
+            gone.map(|seen| (seen.key.clone(), None)).collect()
+        }
+    };
+    rows.order_by(|a, b| a.0.cmp(&b.0));
+    page.paginate(
+        rows,
+        |row| row.0.clone(),
+        |(key, stack)| beside.row(key, *stack, indexed_graph.waves.get(key).copied()),
+    )
+    .into_api_result("stacks")
 }
 
 /// The graph and the key of a stack, from its id in the store or from its key. A key may be that of several
@@ -264,12 +234,11 @@ pub fn find_stack(
 
 /// A stack: its dependencies, the stacks that depend on it, the last result of each phase, its drift results, and its
 /// newest runs.
-pub async fn get_stack(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    PathParams(id): PathParams<String>,
+pub fn get_stack(
+    server: &Arc<ServerState>,
+    (visible, PathParams(id)): (VisibleRepos, PathParams<String>),
 ) -> ApiResult {
-    server.run_blocking(move |server| Ok(ApiResponse(read_stack(server, &visible, &id)?))).await
+    Ok(ApiResponse(read_stack(server, &visible, &id)?))
 }
 
 fn read_stack(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<PlainValue, ApiError> {
@@ -315,55 +284,39 @@ fn read_stack(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<
     Ok(out)
 }
 
-pub async fn list_locks(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    asked: QueryParams,
-) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &[])?;
-            let locks = server.store()?.map(|store| server.visible_locks(&*store, &visible)).transpose()?;
-            let mut locks = locks.unwrap_or_default();
-            let name = |lock: &StoreLock| format!("{}//{}", lock.repo, lock.stack);
-            locks.order_by_key(name);
-            let store = server.store()?;
-            let runs: BTreeSet<&str> = locks.iter().map(|lock| lock.run.as_str()).collect();
-            let mut pulls: HashMap<String, Option<i64>> = HashMap::new();
-            for id in runs {
-                let run = store.as_ref().map(|store| store.run(id)).transpose()?.flatten();
-                pulls.insert(id.to_owned(), run.and_then(|run| run.pull_request()));
-            }
-            let row = |lock: &StoreLock| {
-                let mut row = PlainValue::from_serialize(lock);
-                row.set("pr", pulls.get(&lock.run).copied().flatten());
-                row
-            };
-            page.paginate(locks, name, row).into_api_result("locks")
-        })
-        .await
+pub fn list_locks(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &[])?;
+    let locks = server.store()?.map(|store| server.visible_locks(&*store, &visible)).transpose()?;
+    let mut locks = locks.unwrap_or_default();
+    let name = |lock: &StoreLock| format!("{}//{}", lock.repo, lock.stack);
+    locks.order_by_key(name);
+    let store = server.store()?;
+    let runs: BTreeSet<&str> = locks.iter().map(|lock| lock.run.as_str()).collect();
+    let mut pulls: HashMap<String, Option<i64>> = HashMap::new();
+    for id in runs {
+        let run = store.as_ref().map(|store| store.run(id)).transpose()?.flatten();
+        pulls.insert(id.to_owned(), run.and_then(|run| run.pull_request()));
+    }
+    let row = |lock: &StoreLock| {
+        let mut row = PlainValue::from_serialize(lock);
+        row.set("pr", pulls.get(&lock.run).copied().flatten());
+        row
+    };
+    page.paginate(locks, name, row).into_api_result("locks")
 }
 
 /// The latest drift result of every stack in the tree; with `state`, only the results with this state.
-pub async fn list_drift(
-    State(server): State<Arc<ServerState>>,
-    visible: VisibleRepos,
-    asked: QueryParams,
-) -> ApiResult {
-    server
-        .run_blocking(move |server| {
-            let page = PageRequest::from_query(&asked, &["state"])?;
-            let state = asked.get_non_empty("state");
-            let drift = server.store()?.map(|store| server.drift(&*store, &visible)).transpose()?.unwrap_or_default();
-            let mut found: Vec<DriftRow> =
-                drift.into_iter().filter(|one| state.is_none_or(|state| one.state.word() == state)).collect();
-            // Several repositories may have the same key.
-            let name = |one: &DriftRow| match server.github() {
-                Some(_) => format!("{}//{}", one.repo, one.stack),
-                None => one.stack.clone(),
-            };
-            found.order_by_key(name);
-            page.paginate(found, name, PlainValue::from_serialize).into_api_result("drift")
-        })
-        .await
+pub fn list_drift(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
+    let page = PageRequest::from_query(&asked, &["state"])?;
+    let state = asked.get_non_empty("state");
+    let drift = server.store()?.map(|store| server.drift(&*store, &visible)).transpose()?.unwrap_or_default();
+    let mut found: Vec<DriftRow> =
+        drift.into_iter().filter(|one| state.is_none_or(|state| one.state.word() == state)).collect();
+    // Several repositories may have the same key.
+    let name = |one: &DriftRow| match server.github() {
+        Some(_) => format!("{}//{}", one.repo, one.stack),
+        None => one.stack.clone(),
+    };
+    found.order_by_key(name);
+    page.paginate(found, name, PlainValue::from_serialize).into_api_result("drift")
 }

@@ -99,7 +99,7 @@ pub fn to_plain_value(look: &DriftCheck, mask: &Mask) -> PlainValue {
     mask.apply_to_plain_value(&PlainValue::from_iter([
         ("stack", PlainValue::from(&drift.stack)),
         ("state", PlainValue::from(drift.state.word())),
-        ("new", PlainValue::from(look.change().name())),
+        ("new", PlainValue::from(look.change().word())),
         ("looked", PlainValue::from(look.fresh)),
         ("at", time(drift.at)),
         ("since", time(drift.since)),

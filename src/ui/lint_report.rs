@@ -16,7 +16,7 @@ pub fn render(findings: &[LintFinding], layers: usize, mask: &Mask, paint: Paint
     for found in findings {
         let at = found.place.map(|place| format!(":{}:{}", place.line, place.column)).unwrap_or_default();
         let file = terminal_text::clean_line(&found.file.display().to_string());
-        out.push_str(&format!("{}: {}\n", paint.heading(&format!("{file}{at}")), paint.changed(found.rule.name())));
+        out.push_str(&format!("{}: {}\n", paint.heading(&format!("{file}{at}")), paint.changed(found.rule.word())));
         out.push_str(&terminal_text::wrap_line(&terminal_text::clean_line(&mask.apply(&found.what)), "  ", WIDTH));
         let width = WIDTH - 14;
         let show = |value: &JsonValue| {

@@ -25,15 +25,15 @@ pub fn render(lags: &[TerraformModuleVersion], columns: Option<usize>, paint: Pa
     let mut out = if lags.is_empty() { String::new() } else { table.render(columns, paint) + "\n" };
     let mut parts = Vec::new();
     let standings = [
-        VersionStatus::Behind.as_str(),
-        VersionStatus::Current.as_str(),
-        VersionStatus::Unpinned.as_str(),
-        PinKind::Tag.as_str(),
-        PinKind::Branch.as_str(),
-        PinKind::Commit.as_str(),
-        VersionStatus::Unknown.as_str(),
-        VersionStatus::NotLookedUp.as_str(),
-        VersionStatus::Failed.as_str(),
+        VersionStatus::Behind.word(),
+        VersionStatus::Current.word(),
+        VersionStatus::Unpinned.word(),
+        PinKind::Tag.word(),
+        PinKind::Branch.word(),
+        PinKind::Commit.word(),
+        VersionStatus::Unknown.word(),
+        VersionStatus::NotLookedUp.word(),
+        VersionStatus::Failed.word(),
     ];
     for standing in standings {
         match lags.iter().filter(|lag| format_standing(lag) == standing).count() {
@@ -52,8 +52,8 @@ pub fn render(lags: &[TerraformModuleVersion], columns: Option<usize>, paint: Pa
 /// The status of a module; for something that is not a version, its kind.
 fn format_standing(lag: &TerraformModuleVersion) -> &'static str {
     match (lag.status, lag.named) {
-        (VersionStatus::Unknown, Some(named)) => named.as_str(),
-        (status, _) => status.as_str(),
+        (VersionStatus::Unknown, Some(named)) => named.word(),
+        (status, _) => status.word(),
     }
 }
 
@@ -70,8 +70,8 @@ pub fn to_plain_value(lag: &TerraformModuleVersion) -> PlainValue {
         ("pin", PlainValue::from(&lag.pin)),
         ("latest", PlainValue::from(lag.latest.clone())),
         ("behind", PlainValue::Int(i64::try_from(lag.behind).unwrap_or(i64::MAX))),
-        ("standing", PlainValue::from(lag.status.as_str().replace(' ', "_"))),
-        ("named", PlainValue::from(lag.named.map(|named| named.as_str().to_owned()))),
+        ("standing", PlainValue::from(lag.status.word().replace(' ', "_"))),
+        ("named", PlainValue::from(lag.named.map(|named| named.word().to_owned()))),
         ("used_by", lag.used_by.iter().map(PlainValue::from).collect()),
     ])
 }

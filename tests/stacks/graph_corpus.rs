@@ -171,7 +171,7 @@ fn answered(affected: &AffectedSet, locks: Option<&PlainValue>) -> PlainValue {
         let mut out = PlainValue::from_iter([
             ("key", PlainValue::from(one.key.as_str())),
             ("wave", PlainValue::from(one.wave)),
-            ("reasons", one.reasons.iter().map(|r| PlainValue::from(r.name())).collect()),
+            ("reasons", one.reasons.iter().map(|r| PlainValue::from(r.word())).collect()),
         ]);
         if !one.via.is_empty() {
             out.set("via", texts(&one.via));

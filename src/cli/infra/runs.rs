@@ -1,10 +1,8 @@
 //! `suil infra runs` and its subcommands.
 
-mod prune;
-mod show;
-
 use crate::commands::CliResult;
 use crate::commands::infra::list_stack_runs::{self, ListStackRunsOptions};
+use crate::commands::infra::{prune_stack_runs, show_stack_run};
 use crate::project::CliContext;
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use suil_base::core::Problem;
@@ -34,8 +32,8 @@ pub struct Args {
 
 #[derive(clap::Subcommand, Debug)]
 enum StackRunsCommand {
-    Show(show::Args),
-    Prune(prune::Args),
+    Show(show_stack_run::ShowStackRunOptions),
+    Prune(prune_stack_runs::PruneStackRunsOptions),
 }
 
 fn parse_mode(word: &str) -> Result<StackRunMode, String> {
@@ -64,7 +62,7 @@ pub fn run(args: Args, context: &CliContext) -> CliResult {
     }
     match command {
         None => list_stack_runs::list_stack_runs(ListStackRunsOptions { stack, mode, state, limit, tree }, context),
-        Some(StackRunsCommand::Show(args)) => show::run(args, context),
-        Some(StackRunsCommand::Prune(args)) => prune::run(args, context),
+        Some(StackRunsCommand::Show(args)) => show_stack_run::show_stack_run(&args, context),
+        Some(StackRunsCommand::Prune(args)) => prune_stack_runs::prune_stack_runs(&args, context),
     }
 }

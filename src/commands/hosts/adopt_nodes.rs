@@ -19,7 +19,14 @@ use suil_import::adopt::{AdoptedNode, NodeAnswer};
 /// The longest time that the reading of one node may take.
 const LIMIT: Duration = Duration::from_secs(300);
 
+/// Describe an existing server as data, without changing it
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Writes data/nodes/NODE.yaml. If the file exists, suil only adds what is missing. Passwords and other secrets are not \
+copied; suil lists them instead. Afterwards, `suil plan --node NODE` shows what suil would change.
+
+Example:
+  suil adopt web-01 --dry-run")]
 pub struct AdoptOptions {
     /// The node; for a new node, suil connects to this name
     #[arg(value_name = "NODE", required = true)]

@@ -18,7 +18,15 @@ use suil_hosts::run::driver::{ApplyRequest, ExpectedPlan, HostDriver, Shard, app
 use suil_hosts::run::record::planning_note::{remove_planning_note, write_planning_note};
 use suil_hosts::run::{ApplyFlags, HostRunOptions, RunMode, SavedForm, rounds::FinishedRounds};
 
+/// Show the plan, ask, and apply it to the nodes
 #[derive(clap::Args, Debug, Default)]
+#[command(after_help = "\
+`--node '*'` selects all nodes. Without a selection, a terminal shows a list of roles.
+
+Examples:
+  suil apply --role web                      show the plan, ask, and apply
+  suil apply --node web-01 --module nginx    one module on one node
+  suil apply --role web --batch 2 --confirm  two at a time, without asking")]
 pub struct ApplyOptions {
     #[command(flatten)]
     pub planning: PlanArgs,

@@ -1,6 +1,7 @@
 //! Prints the facts of nodes.
 
 use super::host_terminal::{build_run_options, drive_run};
+use super::login_args::LoginArgs;
 use suil_base::core::hidden_characters::write_yaml;
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::module::RESOURCE_FACTS;
@@ -14,25 +15,48 @@ use crate::project::{CliContext, SelectionArgs};
 use crate::ui::{self, ExitKind, node_problems::combine_problems, own_names::NodeAddresses};
 use suil_base::core::{PlainValue, Problems};
 
-/// Prints the facts of the selected nodes as `NODE: {suil: {…}, MODULE: {…}}`. Exits 1 if a node was not reached.
-pub fn collect_facts(
-    selection: &SelectionArgs,
+/// Read the facts of nodes into facts/
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Example:
+  suil facts --role web")]
+pub struct CollectFactsOptions {
+    /// The nodes, as for `--node`
+    #[arg(value_name = "NODE")]
+    more_nodes: Vec<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    #[command(flatten)]
+    login: LoginArgs,
+    /// Work on this many nodes at once
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
     parallel: u16,
-    reading: &ReadArgs,
-    unreachable: &UnreachableArgs,
-    is_full: bool,
-    context: &CliContext,
-) -> CliResult {
+    #[command(flatten)]
+    reading: ReadArgs,
+    #[command(flatten)]
+    unreachable: UnreachableArgs,
+    /// Also print the state of each file, package and other resource
+    #[arg(long)]
+    full: bool,
+}
+
+/// Prints the facts of the selected nodes as `NODE: {suil: {…}, MODULE: {…}}`. Exits 1 if a node was not reached.
+pub fn collect_facts(mut options: CollectFactsOptions, context: &CliContext) -> CliResult {
+    options.selection.nodes.append(&mut options.more_nodes);
+    let context = &options.login.to_context(context);
+    let selection = &options.selection;
     let loaded = context.load_workspace()?.with_fresh_nodes(None)?;
     let selected = selection.select_nodes(&loaded)?;
-    let options = HostRunOptions {
+    let run_options = HostRunOptions {
         modules: selection.modules.iter().cloned().collect(),
         only_reads_facts: true,
         is_confirmed: true,
-        plan_timeout: reading.plan_timeout,
-        ..build_run_options(context, RunMode::DryRun, parallel)
+        plan_timeout: options.reading.plan_timeout,
+        ..build_run_options(context, RunMode::DryRun, options.parallel)
     };
-    drive_run(loaded, selection, options, |driver| print_facts(context, driver, &selected, unreachable, is_full))
+    drive_run(loaded, selection, run_options, |driver| {
+        print_facts(context, driver, &selected, &options.unreachable, options.full)
+    })
 }
 
 fn print_facts(

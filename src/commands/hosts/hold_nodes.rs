@@ -15,7 +15,16 @@ use suil_hosts::run::{HoldChange, RunMode};
 
 const LONGEST_REASON: usize = 500;
 
+/// Keep applies and updates off nodes, for example during a hotfix
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+The node itself stores the hold, so it stops your colleagues and CI too. `suil undo` and plain commands still work, and \
+`suil status` shows all holds.
+
+Examples:
+  suil hold web-01 --reason 'blocking /admin' --until 12h
+  suil hold web-01 --lift")]
+#[command(mut_args(SelectionArgs::hide_modules))]
 pub struct HoldOptions {
     /// The nodes; a glob matches several
     #[arg(value_name = "NODE")]

@@ -1,6 +1,7 @@
 //! An interactive SSH session with one node.
 
 use crate::commands::CliResult;
+use crate::commands::hosts::login_args::LoginArgs;
 use crate::project::CliContext;
 use crate::project::settings::read_variable;
 use crate::ui::{self, ExitKind};
@@ -11,15 +12,38 @@ use suil_hosts::node::{
 };
 use suil_hosts::run;
 
+/// Open an SSH session with the settings of a node
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+suil starts the system's ssh with the address, user, key and options of the node, and exits with the exit code of \
+ssh. You log in as the node's SSH user; use sudo to become root.
+
+Examples:
+  suil ssh web-01
+  suil ssh web-01 -- sudo journalctl -u nginx
+  suil ssh web-01 --app shop -- bin/rails console")]
+pub struct OpenSessionOptions {
+    /// The node, or a glob that matches exactly one
+    #[arg(value_name = "NODE")]
+    node: String,
+    /// Run this command there instead of a shell; it follows `--`
+    #[arg(last = true, value_name = "COMMAND")]
+    command: Vec<String>,
+    /// Run the command or the shell in the current release of this application, with its user and secrets
+    #[arg(long, value_name = "NAME")]
+    app: Option<String>,
+    #[command(flatten)]
+    login: LoginArgs,
+    /// Print the command line and do not run it
+    #[arg(long)]
+    print: bool,
+}
+
 /// Replaces suil with an ssh process that runs `command` on `node`, or a shell if it is empty. If `print` is set, only
 /// prints the command line.
-pub fn open_session(
-    node: &str,
-    command: &[String],
-    application: Option<&str>,
-    print: bool,
-    context: &CliContext,
-) -> CliResult {
+pub fn open_session(options: &OpenSessionOptions, context: &CliContext) -> CliResult {
+    let context = &options.login.to_context(context);
+    let OpenSessionOptions { node, command, .. } = options;
     let loaded = context.load_workspace()?.with_fresh_nodes(None)?.with_fresh_addresses(&NodeSelection::node(node))?;
     let (catalogue, _) = Catalogue::build_connections(&loaded.workspace, &NodeSelection::node(node))?;
     let [entry] = catalogue.entries.as_slice() else {
@@ -40,7 +64,7 @@ pub fn open_session(
     }
     let own = read_variable("SHELL").unwrap_or_else(|| "/bin/sh".to_owned());
     let terminal = ui::prompt::require_terminal("", "").is_ok() && ui::terminal_width().is_some();
-    let command = match application {
+    let command = match options.app.as_deref() {
         Some(name) => {
             find_application_node(&loaded.workspace, &NodeSelection::node(node), name)?;
             vec![build_application_command(&target, name, command)]
@@ -48,7 +72,7 @@ pub fn open_session(
         None => command.to_vec(),
     };
     let hand = InteractiveCommand::to_target(&target, &command, &own, terminal)?;
-    if print {
+    if options.print {
         ui::print_stdout(&format!("{}\n", loaded.mask.apply(&hand.line())))?;
         if runtime.block_on(SystemSsh::default().choose_transport(target.transport)) == Transport::Russh {
             ui::print_stderr("note: runs on this node use the built-in ssh client\n");

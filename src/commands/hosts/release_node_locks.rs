@@ -14,20 +14,40 @@ use suil_hosts::run::driver::HostDriver;
 
 const QUESTION: &str = "Release these locks?";
 
-/// Which locks to release, and how.
-#[derive(Debug)]
+/// Show and release the locks on nodes
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+A run that loses its lock finishes its current operation and then stops. You do not need to release a stale lock: \
+the next run takes it over.
+
+Examples:
+  suil unlock '*' --list  show all locks
+  suil unlock web-01      release the lock of one node")]
+#[command(mut_args(SelectionArgs::hide_modules))]
 pub struct LockReleaseOptions {
-    pub selection: SelectionArgs,
-    /// Release without a question.
-    pub confirm: bool,
-    /// Show the locks and release none.
-    pub dry_run: bool,
-    /// The largest number of nodes at once.
-    pub parallel: u16,
+    /// The nodes; a glob matches several
+    #[arg(value_name = "NODE")]
+    names: Vec<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    /// Release them without asking
+    #[arg(long, conflicts_with = "dry_run")]
+    confirm: bool,
+    /// Show the locks and release none
+    #[arg(long, visible_alias = "list")]
+    dry_run: bool,
+    /// Give a reason, which is shown to the run that loses its lock
+    #[arg(long, value_name = "TEXT")]
+    reason: Option<String>,
+    /// Work on this many nodes at once
+    #[arg(long, value_name = "N", default_value_t = 32, value_parser = clap::value_parser!(u16).range(1..))]
+    parallel: u16,
 }
 
 /// Prints the locks of the selected nodes, and removes those that are held.
-pub fn release_node_locks(options: &LockReleaseOptions, context: &CliContext) -> CliResult {
+pub fn release_node_locks(mut options: LockReleaseOptions, context: &CliContext) -> CliResult {
+    options.selection.nodes.append(&mut options.names);
+    let context = &CliContext { reason: options.reason.take(), ..context.clone() };
     if options.selection.is_empty() {
         return Err(Problem::usage("no node is selected")
             .help("name a node: `suil unlock NODE`, or list all locks with `suil unlock '*' --dry-run`")
@@ -38,7 +58,7 @@ pub fn release_node_locks(options: &LockReleaseOptions, context: &CliContext) ->
     let selected = options.selection.select_nodes(&loaded)?;
     let run_options = build_run_options(context, RunMode::Command, options.parallel);
     drive_run(loaded.with_fresh_addresses(&selected)?, &options.selection, run_options, |driver| {
-        release_locks(options, context, driver, &selected)
+        release_locks(&options, context, driver, &selected)
     })
 }
 

@@ -9,7 +9,15 @@ use crate::ui::{self, ExitKind, Paint, status_table};
 use suil_base::core::Problems;
 use suil_hosts::run::RunMode;
 
+/// Show who last applied each node, and from which commit
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Each node remembers its last apply, so this works from any clone of the workspace. Without a selection, all nodes are shown.
+
+Examples:
+  suil status             all nodes
+  suil status --role web  the nodes of one role")]
+#[command(mut_args(SelectionArgs::hide_modules))]
 pub struct StatusOptions {
     #[command(flatten)]
     selection: SelectionArgs,

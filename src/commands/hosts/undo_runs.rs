@@ -21,7 +21,17 @@ use suil_hosts::plan::PlanDocument;
 use suil_hosts::run::command::undo_nodes::UndoChoice;
 use suil_hosts::run::record::run_history::{RunHistory, RunRecord};
 
+/// Restore nodes to their state before a run
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Each node keeps a journal of its last runs, so this works from any clone of the workspace.
+
+Examples:
+  suil undo                       the newest run from this clone
+  suil undo --list                the runs that can be undone
+  suil undo --node web-01         the newest run on one node
+  suil undo 2026-11-30T02-54-46Z  one run, on all nodes that it changed")]
+#[command(mut_args(SelectionArgs::hide_modules))]
 pub struct UndoOptions {
     #[command(flatten)]
     given: GivenFlags,

@@ -15,7 +15,16 @@ use suil_terraform::stacks::second_plan::UnshownPolicy;
 use suil_terraform::stacks::{ApprovedPlans, PlanHistory, PlanSummary, RunObserver, StackStatus};
 use suil_terraform::store::{PlanOptions, StackRunMode, StackRunState, StackState};
 
+/// Apply stacks in dependency order
 #[derive(clap::Args, Default, Debug)]
+#[command(after_help = "\
+If a dependency changes in the same run, suil plans the dependent stack again. It applies the new plan only if that \
+plan does no more than the plan you confirmed. A layer that waits for a value of `output()` has no plan to confirm; \
+it is applied unless it would destroy something.
+
+Examples:
+  suil infra apply                  the stacks that your branch affects
+  suil infra apply --all --confirm  all stacks, without asking")]
 pub struct ApplyStacksOptions {
     #[command(flatten)]
     pub selection: StackSelection,

@@ -13,7 +13,18 @@ use suil_terraform::stacks::JobFacts;
 use suil_terraform::stacks::drift::{DriftCheck, DriftOptions, check_drift};
 use suil_terraform::store::DriftState;
 
+/// Check whether real resources still match the states
+///
+/// Plans each stack. Nothing is applied and nothing is locked. The results are stored, so that the
+/// next check can show what is new.
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+The exit code is 0 if all stacks are clean, 2 if a stack has drifted or has no state, 1 if a stack could not be \
+checked.
+
+Examples:
+  suil infra drift --all
+  suil infra drift --all --max-age 24h")]
 pub struct CheckDriftOptions {
     /// Check these stacks
     #[arg(value_name = "STACK")]

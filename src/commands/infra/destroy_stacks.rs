@@ -14,7 +14,14 @@ use suil_terraform::graph::record_stacks;
 use suil_terraform::stacks::{PlanHistory, StackStatus, list_removed, list_unseen_removals};
 use suil_terraform::store::{KnownStack, StackRunFilter, StackRunMode};
 
+/// Destroy everything that stacks manage, dependent stacks first
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+A stack can only be destroyed together with the stacks that depend on it.
+
+Examples:
+  suil infra destroy --stacks stacks/prod/apps
+  suil infra destroy --removed")]
 pub struct DestroyStacksOptions {
     #[command(flatten)]
     pub selection: StackSelection,

@@ -10,7 +10,17 @@ use suil_base::core::{Mask, PlainValue, Problems, problem::ProblemKind};
 use suil_base::git::GitRepository;
 use suil_terraform::layer::compare::{LayerComparison, LayerDiff, LayerFileChange};
 
+/// Show what a change does to the output folders of layers
+///
+/// Renders the working tree and a git revision, both in memory, and compares them file by file. The working tree is
+/// only read. Secrets are shown as digests.
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+The exit code is as for diff(1): 0 if nothing differs, 1 if something differs, 2 if a side cannot be rendered.
+
+Examples:
+  suil infra diff
+  suil infra diff --all --ref main")]
 pub struct DiffLayersOptions {
     /// Compare these layers: folders, or patterns of folders [default: the one in the current folder]
     #[arg(value_name = "LAYER")]

@@ -10,18 +10,34 @@ use suil_base::core::{PlainValue, Problem, Problems};
 use suil_terraform::layer::envelope::seal_envelope;
 use zeroize::Zeroizing;
 
-/// Encrypts `string` and prints the envelope. Without a string, suil reads stdin, or asks if that is a terminal and
-/// `from_stdin` is not set. `public_key` is the path of the key.
-pub fn encrypt_envelope(
-    string: Option<String>,
+/// Encrypt a string for the variable files of stacks
+///
+/// Without a string, reads stdin; on a terminal, asks for the string and does not show it.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+A string given as an argument is visible in the process list while suil runs, and stays in the history of your \
+shell. Prefer the prompt, or stdin, which is read byte for byte, including a final newline:
+  printf %s \"$password\" | suil infra encrypt --public-key-path public.pem
+The default of --public-key-path is STACKS_PUBLIC_KEY_PATH.")]
+pub struct EncryptEnvelopeOptions {
+    /// Encrypt for this public key
+    #[arg(long, value_name = "FILE")]
+    public_key_path: Option<String>,
+    /// Read the string from stdin, even on a terminal
+    #[arg(long)]
     from_stdin: bool,
-    public_key: Option<&str>,
-    context: &CliContext,
-) -> CliResult {
-    let public = envelope_keys::read_public_key(public_key)?;
-    let text = match string {
+    /// The string; it may be empty
+    #[arg(value_name = "STRING", conflicts_with = "from_stdin")]
+    string: Option<String>,
+}
+
+/// Encrypts `string` and prints the envelope. Without a string, suil reads stdin, or asks if that is a terminal and
+/// `from_stdin` is not set.
+pub fn encrypt_envelope(options: EncryptEnvelopeOptions, context: &CliContext) -> CliResult {
+    let public = envelope_keys::read_public_key(options.public_key_path.as_deref())?;
+    let text = match options.string {
         Some(string) => Zeroizing::new(string),
-        None if from_stdin || !std::io::stdin().is_terminal() => parse_stdin_text(read_stdin()?)?,
+        None if options.from_stdin || !std::io::stdin().is_terminal() => parse_stdin_text(read_stdin()?)?,
         None => ui::prompt::read_secret("String", "pipe it in with `--from-stdin`")?,
     };
     let envelope = seal_envelope(&public, &text)?;

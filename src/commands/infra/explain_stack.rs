@@ -8,8 +8,22 @@ use crate::ui::{self, ExitKind, Paint};
 use suil_base::core::PlainValue;
 use suil_terraform::graph::{self, OtherChanges};
 
+/// Show why a stack is affected, and its dependencies
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra why stacks/eks")]
+pub struct ExplainStackOptions {
+    /// The stack: its key or its folder
+    #[arg(value_name = "STACK")]
+    stack: String,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+    #[command(flatten)]
+    since: ChangedPathsArgs,
+}
+
 /// Prints why a stack is affected, what it depends on, and what depends on it.
-pub fn explain_stack(stack: &str, tree: &StackTreeArgs, since: &ChangedPathsArgs, context: &CliContext) -> CliResult {
+pub fn explain_stack(options: &ExplainStackOptions, context: &CliContext) -> CliResult {
+    let ExplainStackOptions { stack, tree, since } = options;
     let explicit = since.base.is_some() || since.changed_from.is_some();
     let (tree, changes) = match stack_tree::open(tree, Some(since), context) {
         Err(_) if !explicit => stack_tree::open(tree, None, context)?,

@@ -4,21 +4,42 @@ use crate::commands::CliResult;
 use crate::project::CliContext;
 use crate::project::stacks::envelope_keys;
 use crate::ui::{self, ExitKind};
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use suil_base::core::{Mask, PlainValue, Problem, Problems, file, problem::ProblemKind};
 use suil_base::git::GitRepository;
-use suil_terraform::layer::envelope::generate_key_pair;
+use suil_terraform::layer::envelope::{SIZES, generate_key_pair};
 use zeroize::Zeroizing;
 
-/// Writes a new private key and its public key. Existing files are not overwritten. With `with_passphrase`, the private
+/// Create a pair of RSA keys for the secrets of stacks
+///
+/// Encrypting needs only the public key, decrypting needs the private one. Existing files are not overwritten.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Everyone who plans these stacks needs the private key: keep it out of the repository. The public key is not secret.
+With --passphrase, suil reads SUIL_KEY_PASSPHRASE, or asks for a passphrase.")]
+pub struct GenerateKeyFilesOptions {
+    /// Write the private key here, mode 0600
+    #[arg(long, value_name = "FILE", default_value = "private.pem", visible_alias = "private")]
+    private_key_path: PathBuf,
+    /// Write the public key here
+    #[arg(long, value_name = "FILE", default_value = "public.pem", visible_alias = "public")]
+    public_key_path: PathBuf,
+    /// The size of the keys, in bits
+    #[arg(long, value_name = "BITS", default_value = "3072", value_parser = clap::builder::PossibleValuesParser::new(SIZE_NAMES))]
+    bits: String,
+    /// Encrypt the private key with a passphrase
+    #[arg(long)]
+    passphrase: bool,
+}
+
+/// [`SIZES`] as words of the command line.
+const SIZE_NAMES: [&str; SIZES.len()] = ["2048", "3072", "4096", "8192"];
+
+/// Writes a new private key and its public key. Existing files are not overwritten. With `passphrase`, the private
 /// key is encrypted with a passphrase.
-pub fn generate_key_files(
-    private: &Path,
-    public: &Path,
-    bits: u32,
-    with_passphrase: bool,
-    context: &CliContext,
-) -> CliResult {
+pub fn generate_key_files(options: &GenerateKeyFilesOptions, context: &CliContext) -> CliResult {
+    let (private, public) = (options.private_key_path.as_path(), options.public_key_path.as_path());
+    let bits: u32 = options.bits.parse().unwrap_or_default();
     if private == public {
         return Err(Problem::usage("the private and the public key need different files").into());
     }
@@ -27,7 +48,7 @@ pub fn generate_key_files(
     if !taken.is_empty() {
         return Err(taken);
     }
-    let passphrase = if with_passphrase { Some(ask_passphrase(context)?) } else { None };
+    let passphrase = if options.passphrase { Some(ask_passphrase(context)?) } else { None };
     let pair = generate_key_pair(bits, passphrase.as_deref().map(String::as_str))?;
     create_key_file(private, pair.private.as_bytes(), 0o600)?;
     create_key_file(public, pair.public.as_bytes(), 0o644).inspect_err(|_| {
@@ -35,7 +56,7 @@ pub fn generate_key_files(
         let _ = std::fs::remove_file(private);
     })?;
     let text = || {
-        let under = if with_passphrase { ", with a passphrase" } else { "" };
+        let under = if options.passphrase { ", with a passphrase" } else { "" };
         format!(
             "private key: {}, {bits} bits{under}\npublic key:  {}\nfingerprint: {}\n",
             private.display(),
@@ -48,7 +69,7 @@ pub fn generate_key_files(
             ("private_key", PlainValue::from(private.display().to_string())),
             ("public_key", PlainValue::from(public.display().to_string())),
             ("bits", PlainValue::Int(i64::from(bits))),
-            ("passphrase", PlainValue::from(with_passphrase)),
+            ("passphrase", PlainValue::from(options.passphrase)),
             ("fingerprint", PlainValue::from(&pair.fingerprint)),
         ])
     };

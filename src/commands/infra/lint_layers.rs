@@ -14,11 +14,33 @@ const FOUND: ExitKind = ExitKind::Failed;
 /// The exit code if a layer could not be read.
 const TROUBLE: ExitKind = ExitKind::Other(2);
 
-/// Prints the findings of the layers that `words` name, or of all. Templates may read files outside the tree if
+/// Find values that cisco-open/stacks reads differently
+///
+/// Lists the differences between suil and cisco-open/stacks in this tree, and code that is easily misread. Nothing is
+/// written, and no private key is needed.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+The exit code is 0 if nothing is found, 1 if something is found, 2 if something could not be checked.
+
+Example:
+  suil infra lint --all")]
+pub struct LintLayersOptions {
+    /// Check these layers: folders, or patterns of folders [default: the one in the current folder]
+    #[arg(value_name = "LAYER")]
+    layers: Vec<String>,
+    /// Check every layer of the tree
+    #[arg(long, conflicts_with = "layers")]
+    all: bool,
+    /// Let templates read files outside the tree
+    #[arg(long)]
+    allow_outside: bool,
+}
+
+/// Prints the findings of the named layers, or of all. Templates may read files outside the tree if
 /// `allow_outside` is set.
-pub fn lint_layers(words: &[String], all: bool, allow_outside: bool, context: &CliContext) -> CliResult {
+pub fn lint_layers(options: &LintLayersOptions, context: &CliContext) -> CliResult {
     let mask = Mask::for_output();
-    print_findings(words, all, allow_outside, context, &mask).or_else(|problems| {
+    print_findings(&options.layers, options.all, options.allow_outside, context, &mask).or_else(|problems| {
         Ok(match ui::print_problems(&problems, &mask) {
             ExitKind::Failed => TROUBLE,
             exit => exit,
@@ -57,7 +79,7 @@ fn finding_to_plain_value(found: &LintFinding, mask: &Mask) -> PlainValue {
     let value =
         |value: &Option<JsonValue>| PlainValue::from(value.as_ref().map(|value| mask.apply(&value.to_json_line())));
     PlainValue::from_iter([
-        ("rule", PlainValue::from(found.rule.name())),
+        ("rule", PlainValue::from(found.rule.word())),
         ("what", PlainValue::from(mask.apply(&found.what))),
         ("file", PlainValue::from(found.file.display().to_string())),
         ("line", PlainValue::from(found.place.map(|place| place.line))),

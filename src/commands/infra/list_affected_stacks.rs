@@ -15,16 +15,38 @@ use suil_terraform::graph::{self, AffectedQuery, AffectedSet, OtherChanges, Warn
 /// The largest number of jobs that GitHub creates from one matrix.
 const MOST_JOBS: usize = 256;
 
+/// Show which stacks a change affects, and in which order
+///
+/// Compares the working tree, including new files, with the merge base of HEAD and the main branch. The exit code is 2
+/// if a stack is affected.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra affected
+  suil infra affected --base origin/main --output json
+  suil infra affected --stacks stacks/vpc,stacks/dns
+  git diff --no-renames --name-only HEAD~1 |
+    suil infra affected --changed-from -
+  suil infra affected --matrix >> \"$GITHUB_OUTPUT\"")]
+pub struct ListAffectedStacksOptions {
+    #[command(flatten)]
+    tree: StackTreeArgs,
+    #[command(flatten)]
+    since: ChangedPathsArgs,
+    /// Run only these stacks, still in dependency order
+    #[arg(long, value_name = "STACK", value_delimiter = ',')]
+    stacks: Vec<String>,
+    /// Print `matrix=` and a job matrix for GitHub Actions, on one line
+    #[arg(long)]
+    matrix: bool,
+}
+
 /// Prints the affected stacks; with `matrix`, the job matrix for a CI instead. If `stacks` is not empty, only these
 /// stacks are included.
-pub fn list_affected_stacks(
-    tree: &StackTreeArgs,
-    since: &ChangedPathsArgs,
-    stacks: &[String],
-    matrix: bool,
-    context: &CliContext,
-) -> CliResult {
-    let (tree, changes) = stack_tree::open(tree, Some(since), context)?;
+pub fn list_affected_stacks(options: &ListAffectedStacksOptions, context: &CliContext) -> CliResult {
+    let stacks = &options.stacks;
+    let matrix = options.matrix;
+    let (tree, changes) = stack_tree::open(&options.tree, Some(&options.since), context)?;
     require_stacks(&tree.graph)?;
     print_notes(&tree.graph);
     let changes = changes.unwrap_or_else(|| ChangedPaths::listed(Vec::new()));
@@ -90,7 +112,7 @@ pub fn list_affected_stacks(
             &Mask::new(),
         );
     }
-    if since.base.is_none() && changes.base.is_some() && changes.paths().is_empty() && stacks.is_empty() {
+    if options.since.base.is_none() && changes.base.is_some() && changes.paths().is_empty() && stacks.is_empty() {
         ui::print_stderr(
             "note: nothing differs from the main branch; `--base HEAD~1` compares with the commit before the last \
              one\n",

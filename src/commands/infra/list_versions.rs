@@ -10,16 +10,32 @@ use suil_base::core::{Mask, PlainValue, Problem};
 use suil_base::git::{GitRemoteRefs, list_remote_refs};
 use suil_terraform::versions::{self, RegistryClient, VersionSource, VersionStatus};
 
+/// List external Terraform modules and their newest versions
+///
+/// Asks each git repository for its tags and branches, and each registry for its versions. Nothing is downloaded, and
+/// no version is changed.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+The token of a registry is read from TF_TOKEN_<host>, with `_` for each `.` in the host name and `__` for each `-`.
+
+Example:
+  suil infra versions --detailed-exitcode")]
+pub struct ListVersionsOptions {
+    /// Exit 2 if a module is behind
+    #[arg(long)]
+    detailed_exitcode: bool,
+    /// Do not ask registries
+    #[arg(long)]
+    no_registry: bool,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+}
+
 /// Prints each remote module with the version in use and the newest one. Exits with 2 if one is behind and
 /// `detailed_exitcode` is set.
-pub fn list_versions(
-    tree: &StackTreeArgs,
-    registries: bool,
-    detailed_exitcode: bool,
-    context: &CliContext,
-) -> CliResult {
-    let (tree, _) = stack_tree::open(tree, None, context)?;
-    let asked = OnlineVersionSource::new(&tree.root, registries);
+pub fn list_versions(options: &ListVersionsOptions, context: &CliContext) -> CliResult {
+    let (tree, _) = stack_tree::open(&options.tree, None, context)?;
+    let asked = OnlineVersionSource::new(&tree.root, !options.no_registry);
     let (lags, problems) = versions::compare_module_versions(&tree.graph, &asked);
     let text = || ui::version_table::render(&lags, ui::terminal_width(), Paint::ON);
     let value = || {
@@ -30,7 +46,7 @@ pub fn list_versions(
         return Ok(ui::print_problems(&problems, &Mask::new()));
     }
     let behind = lags.iter().any(|lag| lag.status == VersionStatus::Behind);
-    Ok(if behind && detailed_exitcode { ExitKind::Differences } else { ExitKind::Done })
+    Ok(if behind && options.detailed_exitcode { ExitKind::Differences } else { ExitKind::Done })
 }
 
 /// The token for a host, from Terraform's own environment variables.

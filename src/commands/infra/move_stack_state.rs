@@ -10,10 +10,27 @@ use suil_base::core::PlainValue;
 use suil_base::core::plural::format_count;
 use suil_terraform::stacks::MovedState;
 
-/// Copies the state of the stack `word` to the place that its code names. `from` is its former key, if it was renamed.
-pub fn move_stack_state(word: &str, from: Option<&str>, tree: &StackTreeArgs, context: &CliContext) -> CliResult {
-    let stack_context = StackContext::new(tree, context)?;
-    let stack = stack_context.find_stack(word)?;
+/// Copy the state of a stack after its backend has changed
+///
+/// suil finds the previous backend in git or in its store. The state in the previous backend is left unchanged.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra move-state stacks/prod/app")]
+pub struct MoveStackStateOptions {
+    /// The stack
+    #[arg(value_name = "STACK")]
+    stack: String,
+    /// The former key of the stack, if it was renamed
+    #[arg(long, value_name = "KEY")]
+    from: Option<String>,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+}
+
+/// Copies the state of a stack to the place that its code names. `from` is its former key, if it was renamed.
+pub fn move_stack_state(options: &MoveStackStateOptions, context: &CliContext) -> CliResult {
+    let from = options.from.as_deref();
+    let stack_context = StackContext::new(&options.tree, context)?;
+    let stack = stack_context.find_stack(&options.stack)?;
     let _lock = StackLock::take(&stack_context, stack.key(), "suil infra move-state")?;
     let former_key = from.map(to_graph_key);
     let MovedState { from, to, resources, warnings } = stack_context

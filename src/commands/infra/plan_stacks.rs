@@ -9,7 +9,13 @@ use crate::ui::{self, ExitKind, stack_run_view};
 use suil_base::core::{Problems, problem::ProblemKind};
 use suil_terraform::store::StackRunMode;
 
+/// Plan stacks in dependency order, and save the plans
 #[derive(clap::Args, Default, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra plan                      the stacks that your branch affects
+  suil infra plan --stacks stacks/vpc  one stack
+  suil infra plan --all --text         all stacks, with the full plans")]
 pub struct PlanStacksOptions {
     #[command(flatten)]
     pub selection: StackSelection,

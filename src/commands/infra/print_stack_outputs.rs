@@ -14,7 +14,15 @@ use suil_terraform::stacks::schedule::{Concurrency, run_tasks};
 use suil_terraform::stacks::{TerraformSession, TerraformStack};
 use suil_terraform::store::{self, ApplyEnd, LastApplies};
 
+/// Print the outputs of stacks as one document
+///
+/// The document has the outputs by stack, as YAML or JSON. Sensitive values are masked. A stack whose
+/// state cannot be read is `null`, and the exit code is then 1.
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra output
+  suil infra output --stacks 'stacks/*:prod' --output json")]
 pub struct StackOutputOptions {
     /// Select stacks as for `plan`: by key, folder or pattern [default: all]
     #[arg(long = "stacks", visible_alias = "stack", value_name = "STACK", value_delimiter = ',')]

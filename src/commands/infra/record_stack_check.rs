@@ -12,22 +12,45 @@ use suil_base::core::{Mask, PlainValue, Problem, Problems, clock, file};
 use suil_terraform::stacks::SecretRedactor;
 use suil_terraform::store::{StackCheck, StackCheckState, StackRunFilter, Store};
 
-/// The settings of [`record_stack_check`].
+/// Record the result of a policy check for a planned stack
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+A failed check prevents the stack from being applied. Call this command from a hook such as \
+`infra/hooks/post-plan.sh`, or from a pipeline. A new result replaces the previous result of the same check.
+
+Example:
+  suil infra check --stack stacks/prod/vpc --name tflint --status pass")]
 pub struct RecordCheckOptions {
-    /// The key of the stack.
-    pub stack: String,
-    /// The name of the check.
-    pub name: String,
-    pub state: StackCheckState,
-    /// One line for users.
-    pub summary: String,
-    /// A file with the full result.
-    pub details_file: Option<PathBuf>,
-    /// The address of a page with the full result.
-    pub details_url: Option<String>,
-    /// The run that planned the stack; without it, the newest one.
-    pub run: Option<String>,
-    pub tree: StackTreeArgs,
+    /// The stack
+    #[arg(long, value_name = "STACK")]
+    stack: String,
+    /// The name of the check: letters, digits, `.`, `_` and `-`
+    #[arg(long, value_name = "NAME")]
+    name: String,
+    /// The result; `warn` does not prevent an apply
+    #[arg(long, value_enum, value_name = "STATUS")]
+    status: CheckStatusArg,
+    /// A summary in one line, at most 4 KB
+    #[arg(long, value_name = "TEXT", default_value = "")]
+    summary: String,
+    /// A file with details, at most 64 KB
+    #[arg(long, value_name = "FILE")]
+    details_file: Option<PathBuf>,
+    /// The address of a page with more details
+    #[arg(long, value_name = "URL")]
+    details_url: Option<String>,
+    /// The run in which the stack was planned [default: SUIL_RUN_ID, else the newest that planned it]
+    #[arg(long, value_name = "RUN")]
+    run: Option<String>,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
+enum CheckStatusArg {
+    Pass,
+    Warn,
+    Fail,
 }
 
 /// The largest summary, in bytes.
@@ -49,7 +72,11 @@ pub fn record_stack_check(options: &RecordCheckOptions, context: &CliContext) ->
         run: run.clone(),
         stack: key.clone(),
         name: options.name.clone(),
-        state: options.state,
+        state: match options.status {
+            CheckStatusArg::Pass => StackCheckState::Pass,
+            CheckStatusArg::Warn => StackCheckState::Warn,
+            CheckStatusArg::Fail => StackCheckState::Fail,
+        },
         summary: redactor.redact_text(&options.summary),
         details: redactor.redact_text(&details),
         url: options.details_url.clone(),

@@ -18,7 +18,14 @@ use suil_base::core::{
 use suil_base::data::yaml::is_variable_file;
 use suil_terraform::layer::envelope::{EnvelopeFile, EnvelopeKeys, RsaPublicKey};
 
+/// Encrypt the secrets of stacks again, for a new public key
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+If any secret cannot be decrypted, nothing is written. Only the encrypted values in the files change. Output \
+folders, hidden folders and links are skipped. The keys default to STACKS_PRIVATE_KEY_PATH and \
+STACKS_PUBLIC_KEY_PATH.
+
+The old private key can still decrypt old copies of the files, so change the secrets themselves too.")]
 pub struct RekeyLayersOptions {
     /// Rekey the variable files below this folder, the root of the tree
     #[arg(value_name = "DIR", default_value = ".")]

@@ -10,6 +10,10 @@ use suil_base::core::{Mask, Problem, ProblemSubject, Problems, problem::ProblemK
 use suil_terraform::driver::TerraformTool;
 use suil_terraform::layer::{self, LayerSettingsReader, RenderedLayer};
 
+/// Render the layer in the current folder, without `terraform init`
+#[derive(clap::Args, Debug)]
+pub struct RenderWithoutInitOptions {}
+
 /// Renders the layer of the current folder and does not run `terraform init`.
 pub fn render_without_init(context: &CliContext) -> CliResult {
     match render_current_layer(false, false, context)? {

@@ -34,22 +34,40 @@ impl TerraformInitPolicy {
     }
 }
 
-/// Renders the layers that `words` name, or all, and then runs `terraform init` as `init` says. Templates may read
-/// files outside the tree if `allow_outside` is set.
-pub fn render_layers(
-    words: &[String],
+/// Render layers into their output folders
+///
+/// If a layer cannot be rendered, its output folder stays as it is. Several layers are rendered in parallel.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra render
+  suil infra render --all
+  suil infra render 'stacks/*/layers/prod*'")]
+pub struct RenderLayersOptions {
+    /// Render these layers: folders, or patterns of folders [default: the one in the current folder]
+    #[arg(value_name = "LAYER")]
+    layers: Vec<String>,
+    /// Render every layer of the tree
+    #[arg(long, conflicts_with = "layers")]
     all: bool,
+    /// Run `terraform init` afterwards; `auto` runs it only if it has never run
+    #[arg(long, value_enum, value_name = "WHEN", default_value = "auto")]
     init: TerraformInitPolicy,
+    /// Let templates read files outside the tree
+    #[arg(long)]
     allow_outside: bool,
-    context: &CliContext,
-) -> CliResult {
-    let options = layer_options::read(allow_outside)?;
+}
+
+/// Renders the named layers, or all, and then runs `terraform init` as `init` says. Templates may read
+/// files outside the tree if `allow_outside` is set.
+pub fn render_layers(options: &RenderLayersOptions, context: &CliContext) -> CliResult {
+    let tree_options = layer_options::read(options.allow_outside)?;
     let here = layer_options::find_current_folder()?;
-    let layers = layer_selection::select_layers(words, all, &here, &options)?;
+    let layers = layer_selection::select_layers(&options.layers, options.all, &here, &tree_options)?;
     let Some(root) = layers.first().map(|layer| layer.root.clone()) else { return Ok(ExitKind::Done) };
     let mask = Mask::for_output();
-    let mut render_context = layer_run::begin_for_user(context, &root, options, &mask)?;
-    render_context.is_for_terraform = init != TerraformInitPolicy::Never;
+    let mut render_context = layer_run::begin_for_user(context, &root, tree_options, &mask)?;
+    render_context.is_for_terraform = options.init != TerraformInitPolicy::Never;
     let render_context = Arc::new(render_context);
     let tool = TerraformTool::new(&render_context.options.terraform);
     let progress = (layers.len() > 1)
@@ -66,7 +84,7 @@ pub fn render_layers(
     drop(progress);
     let mut told: Vec<LayerRenderReport> =
         rendered.into_iter().zip(&layers).map(|(result, layer)| LayerRenderReport::new(layer, result)).collect();
-    let exit = init_layers(init, &tool, &render_context.settings, context, &mut told);
+    let exit = init_layers(options.init, &tool, &render_context.settings, context, &mut told);
     let warnings: Problems = told.iter().flat_map(|told| told.warnings.clone()).collect();
     let problems: Problems = told.iter().flat_map(|told| told.problems.clone()).collect();
     let text = || told.iter().filter_map(LayerRenderReport::line).collect::<String>();

@@ -3,7 +3,7 @@
 use super::apply_stacks::PlanReview;
 use super::stack_run_lookup::choose_stack_run;
 use super::stack_run_output::StackCommand;
-use crate::commands::CliResult;
+use crate::commands::{CliResult, RUN_NAMES};
 use crate::project::stacks::stack_context::{ConcurrencyArgs, StackContext};
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::{CliContext, invocation};
@@ -16,16 +16,27 @@ use suil_terraform::store::{
     StoreLock,
 };
 
-/// Continues a run that failed or was interrupted, with the stacks that are not done. `named` is the run, as
-/// [`choose_stack_run`] reads it. Without it, suil continues the newest approved run that is unfinished, or else a plan.
-pub fn resume_stack_run(
-    named: Option<&str>,
-    tree: &StackTreeArgs,
-    concurrency: &ConcurrencyArgs,
-    context: &CliContext,
-) -> CliResult {
-    let stack_context = StackContext::new(tree, context)?;
-    let run = find_run_to_resume(&stack_context, named)?;
+/// Continue a run that failed or was interrupted
+#[derive(clap::Args, Debug)]
+#[command(after_help = RUN_NAMES)]
+pub struct ResumeStackRunOptions {
+    /// The run [default: the newest that is not done]
+    #[arg(value_name = "RUN", allow_negative_numbers = true)]
+    run: Option<String>,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+    #[command(flatten)]
+    concurrency: ConcurrencyArgs,
+    /// Accepted for scripts; `resume` never asks
+    #[arg(long, alias = "yes", hide = true)]
+    confirm: bool,
+}
+
+/// Continues a run that failed or was interrupted, with the stacks that are not done. If no run is named, suil
+/// continues the newest approved run that is unfinished, or else a plan.
+pub fn resume_stack_run(options: &ResumeStackRunOptions, context: &CliContext) -> CliResult {
+    let stack_context = StackContext::new(&options.tree, context)?;
+    let run = find_run_to_resume(&stack_context, options.run.as_deref())?;
     let rows = stack_context.store.stacks(&run.id)?;
     let chosen =
         rows.iter().map(|row| SelectedStack { key: row.stack.clone(), reasons: Vec::new(), via: row.via.clone() });
@@ -70,7 +81,7 @@ pub fn resume_stack_run(
     let mut by_key: HashMap<String, StackStatusRow> = rows.into_iter().map(|row| (row.stack.clone(), row)).collect();
     let rows = set.chosen.iter().filter_map(|chosen| by_key.remove(&chosen.key)).collect();
     let progress = stack_run_view::StackProgressView::new(&stack_context.environment.cancellation);
-    let work = stack_context.run_inputs(graph, &set, concurrency, &progress).stored_run(run, rows);
+    let work = stack_context.run_inputs(graph, &set, &options.concurrency, &progress).stored_run(run, rows);
     let mut command = StackCommand::new(work, &progress, &stack_context, context);
     let work = &mut command.work;
     if work.run.mode == StackRunMode::Plan {

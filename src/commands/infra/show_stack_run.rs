@@ -1,7 +1,7 @@
 //! One run over stacks, with the result of each stack.
 
 use super::stack_run_lookup::{find_stack_run, no_runs_problem, to_store_key};
-use crate::commands::CliResult;
+use crate::commands::{CliResult, RUN_NAMES};
 use crate::project::CliContext;
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::stacks::tree_root;
@@ -10,9 +10,25 @@ use std::collections::BTreeMap;
 use suil_base::core::{PlainValue, Problem, clock, nearest::find_nearest};
 use suil_terraform::store::{StackCheck, StackOutcome, StackPhase, StackStateCounts, StackStatusRow};
 
-/// Prints the run that `name` names and its stacks; with `only`, that stack alone, its plan and its log.
-pub fn show_stack_run(name: &str, only: Option<&str>, tree: &StackTreeArgs, context: &CliContext) -> CliResult {
-    let view = tree_root::open_existing_store(tree, context)?.ok_or_else(no_runs_problem)?;
+/// Show a run: its stacks wave by wave, the result of each, and all failures
+#[derive(clap::Args, Debug)]
+#[command(after_help = RUN_NAMES)]
+pub struct ShowStackRunOptions {
+    /// Which run
+    #[arg(value_name = "RUN", default_value = "latest", allow_negative_numbers = true)]
+    run: String,
+    /// Show only this stack, with its plan and the log of its apply if they are still stored
+    #[arg(long, value_name = "KEY")]
+    stack: Option<String>,
+    #[command(flatten)]
+    tree: StackTreeArgs,
+}
+
+/// Prints a run and its stacks; with `stack`, that stack alone, its plan and its log.
+pub fn show_stack_run(options: &ShowStackRunOptions, context: &CliContext) -> CliResult {
+    let name = &options.run;
+    let only = options.stack.as_deref();
+    let view = tree_root::open_existing_store(&options.tree, context)?.ok_or_else(no_runs_problem)?;
     let run = find_stack_run(&view, name)?;
     let store = view.store;
     let mut stacks = store.stacks(&run.id)?;

@@ -12,7 +12,14 @@ use suil_terraform::store::{ProcessLiveness, StoreLock};
 
 const OWN_LOCK: &str = "if Terraform has left a lock of its own, `suil infra plan` prints the command that releases it";
 
+/// Release the locks of stacks that other runs hold
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+If the process that holds a lock is still running, you need --force. That run then finishes its current stacks and \
+stops. Either all named locks are released, or none.
+
+Example:
+  suil infra unlock stacks/prod/vpc --reason 'the runner is gone'")]
 pub struct UnlockStacksOptions {
     /// The stacks; `owner/name//KEY` is a stack of another repository that shares the store
     #[arg(value_name = "KEY", required = true)]

@@ -9,9 +9,17 @@ use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problem, problem::ProblemKind};
 use suil_terraform::graph::{self, WarningCode};
 
+/// Check the configuration and the graph of a whole tree
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra validate --repo-root ~/infra")]
+pub struct ValidateStackTreeOptions {
+    #[command(flatten)]
+    tree: StackTreeArgs,
+}
+
 /// Prints the problems of a tree, and the number of its stacks, modules and edges.
-pub fn validate_stack_tree(tree: &StackTreeArgs, context: &CliContext) -> CliResult {
-    let (tree, _) = stack_tree::open(tree, None, context)?;
+pub fn validate_stack_tree(options: &ValidateStackTreeOptions, context: &CliContext) -> CliResult {
+    let (tree, _) = stack_tree::open(&options.tree, None, context)?;
     let graph = &tree.graph;
     refuse_terragrunt_tree(graph)?;
 

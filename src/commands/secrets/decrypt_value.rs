@@ -11,10 +11,22 @@ use suil_base::data::{
     secret::{self, DecryptFailure},
 };
 
+/// Decrypt a value of the data files
+#[derive(clap::Args, Debug)]
+#[command(after_help = "On a terminal a newline is added; a pipe gets exactly the bytes that were encrypted.")]
+pub struct DecryptValueOptions {
+    /// The value: !ENC[…]
+    #[arg(value_name = "VALUE", required_unless_present = "from_stdin", conflicts_with = "from_stdin")]
+    value: Option<String>,
+    /// Read the value from stdin
+    #[arg(long)]
+    from_stdin: bool,
+}
+
 /// Prints the plaintext of `value`, or of the value on stdin if it is `None`.
-pub fn decrypt_value(value: Option<String>, context: &CliContext) -> CliResult {
+pub fn decrypt_value(options: DecryptValueOptions, context: &CliContext) -> CliResult {
     let (settings, _) = read_settings_and_workspace(context)?;
-    let marker = match value {
+    let marker = match options.value {
         Some(value) => value,
         None => String::from_utf8_lossy(&read_stdin()?).into_owned(),
     };

@@ -36,11 +36,26 @@ struct EditedFile {
     bytes: Option<Vec<u8>>,
 }
 
+/// Edit a data file with its secrets in plain text
+///
+/// Opens a decrypted view of the file in your editor: VISUAL, else EDITOR. Each secret appears as `!SECRET "…"`, or as
+/// `!SECRET |` and a block of lines; change, remove or move it, or write new ones in the same way. Unchanged parts of
+/// the file stay as they are, byte for byte.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Under another tag, write a secret as text: `!replace \"!SECRET …\"`. The view is in a private folder, in memory if \
+the system allows that, and is removed when the editor exits. A file that does not exist is created.")]
+pub struct EditSecretsOptions {
+    /// The file
+    #[arg(value_name = "FILE")]
+    file: PathBuf,
+}
+
 /// Opens a decrypted view of `file` in the editor, and writes the file with its secrets encrypted.
-pub fn edit_secrets(file: &Path, context: &CliContext) -> CliResult {
+pub fn edit_secrets(options: &EditSecretsOptions, context: &CliContext) -> CliResult {
     let root = context.find_workspace_root()?;
     let settings = context.settings(&root)?;
-    let subject = EditedFile::find(file, &root)?;
+    let subject = EditedFile::find(&options.file, &root)?;
     let keys = settings.keys()?;
     let bytes = subject.bytes.as_deref().unwrap_or_default();
     let view = DecryptedView::decrypt(&subject.shown, bytes, keys.as_ref())?;
@@ -55,7 +70,7 @@ pub fn edit_secrets(file: &Path, context: &CliContext) -> CliResult {
     // Recipients are only read if there is something to encrypt.
     let recipients = |text: &str| -> Result<Recipients, Problems> {
         let workspace = Workspace::open(&root)?;
-        let path = locate_in_workspace(&workspace, file)?;
+        let path = locate_in_workspace(&workspace, &options.file)?;
         Ok(RecipientLists::read(&settings, &workspace)?.of_file(&workspace, &path, text)?.clone())
     };
     let editor = Editor::find()?;

@@ -11,10 +11,30 @@ use suil_base::data::secret::{self, Recipients};
 use suil_hosts::catalogue::Workspace;
 use zeroize::Zeroizing;
 
+/// Encrypt a value for the data files
+///
+/// Without a value, asks for it and does not show it.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+A value given as an argument is visible in the process list while suil runs, and stays in the history of your \
+shell. Prefer the prompt, or --from-stdin, which takes every byte as it is, including a final newline:
+  printf %s \"$password\" | suil encrypt --from-stdin")]
+pub struct EncryptValueOptions {
+    /// The value
+    #[arg(value_name = "VALUE", conflicts_with = "from_stdin")]
+    value: Option<String>,
+    /// Read the value from stdin, byte for byte
+    #[arg(long)]
+    from_stdin: bool,
+    /// Encrypt for the recipients of this data file; needed if environments have their own recipients
+    #[arg(long, value_name = "FILE")]
+    file: Option<PathBuf>,
+}
+
 /// Prints the value encrypted. Without a value, reads it from stdin if `from_stdin` is set, else asks for it.
-pub fn encrypt_value(value: Option<String>, from_stdin: bool, file: Option<&Path>, context: &CliContext) -> CliResult {
+pub fn encrypt_value(options: EncryptValueOptions, context: &CliContext) -> CliResult {
     let (settings, workspace) = read_settings_and_workspace(context)?;
-    let recipients = choose_recipients(&settings, workspace.as_ref(), file)?;
+    let recipients = choose_recipients(&settings, workspace.as_ref(), options.file.as_deref())?;
     if let Ok(Some(keys)) = settings.keys()
         && !keys.recipients().names().iter().any(|own| recipients.names().contains(own))
     {
@@ -22,9 +42,9 @@ pub fn encrypt_value(value: Option<String>, from_stdin: bool, file: Option<&Path
         ui::print_warnings(&[warning.help("add your public key to `recipients` in data/common.yaml")], &Mask::new());
     }
 
-    let plaintext = match value {
+    let plaintext = match options.value {
         Some(value) => Zeroizing::new(value.into_bytes()),
-        None if from_stdin => read_stdin()?,
+        None if options.from_stdin => read_stdin()?,
         None => {
             let instead = "pipe the value in with `--from-stdin`";
             Zeroizing::new(ui::prompt::read_secret("Value", instead)?.as_bytes().to_vec())

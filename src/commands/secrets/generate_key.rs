@@ -16,8 +16,21 @@ use suil_base::data::secret::SecretKeys;
 const COMMON: &str = "data/common.yaml";
 const DOTENV: &str = ".env";
 
+/// Create your key for secrets, and add it to the recipients
+///
+/// The age key goes to the file that SUIL_AGE_KEY_FILE names, or else to ~/.config/suil/age.key. If you have a key, it
+/// is used instead. A private key is never overwritten or printed.
+///
+/// In a workspace, the public key is added to `recipients` in data/common.yaml, and .env gets the path of the key file.
+#[derive(clap::Args, Debug)]
+pub struct GenerateKeyOptions {
+    /// Write this name beside your key in `recipients`
+    #[arg(long, value_name = "NAME", value_parser = clap::builder::NonEmptyStringValueParser::new())]
+    name: Option<String>,
+}
+
 /// Creates the user's key unless it exists. In a workspace, makes it a recipient and names its file in `.env`.
-pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
+pub fn generate_key(options: &GenerateKeyOptions, context: &CliContext) -> CliResult {
     let (mut settings, workspace) = read_settings_and_workspace(context)?;
     let listed = workspace.as_ref().map(|workspace| settings.list_recipients(workspace)).transpose()?;
     let listed = listed.unwrap_or_default();
@@ -47,7 +60,8 @@ pub fn generate_key(name: Option<&str>, context: &CliContext) -> CliResult {
         } else {
             // A new list hides SUIL_AGE_RECIPIENT, whose keys must stay recipients.
             let kept = listed.iter().filter(|key| workspace.recipients().is_none() && *key != recipient);
-            let items: Vec<_> = kept.map(|key| (key.as_str(), None)).chain([(recipient.as_str(), name)]).collect();
+            let items: Vec<_> =
+                kept.map(|key| (key.as_str(), None)).chain([(recipient.as_str(), options.name.as_deref())]).collect();
             add_recipients(workspace.root(), &items)?;
             lines.push(format!("added it to `recipients` in {COMMON}"));
             changed.push(COMMON);

@@ -31,14 +31,23 @@ struct SecretRow {
 /// File, line and column, which are the same in the catalogue and in the scan of the files.
 type SecretPosition = (PathBuf, u32, u32);
 
+/// List the secrets of the data files, and who can read them
+#[derive(clap::Args, Debug)]
+pub struct ListSecretsOptions {
+    #[command(flatten)]
+    selection: SelectionArgs,
+    /// Also list the nodes that have each secret
+    #[arg(long = "nodes", id = "show_nodes")]
+    nodes_too: bool,
+    /// Exit with 2 if a secret is not encrypted for exactly the recipients of its file
+    #[arg(long)]
+    detailed_exitcode: bool,
+}
+
 /// Prints the secrets of the selected nodes, or all, and who can read them. `nodes_too` adds the nodes that have each
 /// secret.
-pub fn list_secrets(
-    selection: &SelectionArgs,
-    nodes_too: bool,
-    detailed_exitcode: bool,
-    context: &CliContext,
-) -> CliResult {
+pub fn list_secrets(options: &ListSecretsOptions, context: &CliContext) -> CliResult {
+    let &ListSecretsOptions { ref selection, nodes_too, detailed_exitcode } = options;
     let loaded = context.load_workspace()?;
     let LoadedWorkspace { workspace, settings, .. } = &loaded;
     let keys = settings.keys()?;

@@ -21,7 +21,11 @@ use suil_base::data::{
 };
 use suil_hosts::catalogue::{DataFile, Workspace, is_digest_key_file};
 
+/// Encrypt all secrets again, for the current recipients
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+If one secret cannot be decrypted, nothing is written. Only ciphertexts change; every other byte stays as it is. \
+Removed recipients can still decrypt old copies of the files: change the secrets themselves, too.")]
 pub struct RekeyOptions {
     /// Only show what would be written
     #[arg(long)]

@@ -17,7 +17,15 @@ use suil_base::core::{PlainValue, Problem, Problems};
 /// The folder for written schemas, relative to the workspace.
 const FOLDER: &str = ".suil/schema";
 
+/// Print JSON Schemas and editor settings for the data files
+///
+/// With the schemas, your editor completes, explains and checks the data files.
 #[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Write the schemas to .suil/schema/, where `suil validate` keeps them up to date:
+  suil schema --write
+Make the editor use them, and know the tags:
+  suil schema --editor vscode > .vscode/settings.json")]
 pub struct SchemaExportOptions {
     /// Print the schema of this module's config, with defaults, instead
     #[arg(value_name = "MODULE", conflicts_with_all = ["file", "editor", "write"])]

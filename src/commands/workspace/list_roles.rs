@@ -6,6 +6,10 @@ use crate::ui::{self, ExitKind, Paint, TextTable};
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, Problems};
 
+/// List the roles, their nodes and modules
+#[derive(clap::Args, Debug)]
+pub struct ListRolesOptions {}
+
 /// Prints the roles with their nodes and modules.
 pub fn list_roles(context: &CliContext) -> CliResult {
     let workspace = context.open_workspace()?;

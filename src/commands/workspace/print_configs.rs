@@ -7,15 +7,37 @@ use crate::ui::{self, ExitKind, ListWriter};
 use suil_base::core::{PlainValue, Problems, problem};
 use suil_hosts::catalogue::{self, Catalogue, NodeEntry};
 
+/// Print the merged configuration of nodes
+///
+/// Prints the data of each module, including its defaults. Secrets are replaced by digests.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+No node is contacted. Without a key, secrets are shown as `secret (no key)`.
+
+Example:
+  suil config web-01 --module nginx")]
+pub struct PrintConfigsOptions {
+    /// The nodes, as for `--node`
+    #[arg(value_name = "NODE")]
+    more_nodes: Vec<String>,
+    #[command(flatten)]
+    selection: SelectionArgs,
+    /// Print the merged data before modules validate it and add their defaults
+    #[arg(long)]
+    merged: bool,
+}
+
 /// Prints the config of each module on the selected nodes. If `merged` is set, prints the merged data instead, before
 /// modules check it and add their defaults.
-pub fn print_configs(selection: &SelectionArgs, merged: bool, context: &CliContext) -> CliResult {
+pub fn print_configs(mut options: PrintConfigsOptions, context: &CliContext) -> CliResult {
+    options.selection.nodes.append(&mut options.more_nodes);
+    let selection = &options.selection;
     let loaded = context.load_workspace()?;
     let (catalogue, broken) = Catalogue::build_usable(&loaded.workspace, &selection.select_nodes(&loaded)?)?;
     ui::print_warnings(&catalogue.warnings, &loaded.mask);
     selection.check_modules(catalogue.entries.iter().flat_map(|e| e.modules.iter()).map(String::as_str))?;
     let mut problems: Problems = broken.into_iter().flat_map(|node| node.problems).collect();
-    if merged {
+    if options.merged {
         let mut listing = ListWriter::new_streaming(context.output, "nodes");
         for (entry, mut merged) in catalogue.entries.iter().zip(catalogue.merged_entries(&loaded.vault)?) {
             merged.set("roles", entry.roles.to_plain_value());

@@ -32,20 +32,45 @@ struct RevealedSecrets<'a> {
     groups: BTreeSet<&'a str>,
 }
 
+/// Print the nodes as an inventory for Ansible
+///
+/// Prints the JSON of an inventory script: the roles as groups, the connection settings, `vars` and `for_ansible`.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+No node is contacted. Without `--reveal-secrets`, a task that reads a secret fails.
+SUIL_REVEAL_GROUPS=dev,test limits the secrets to these groups.
+
+Example:
+  suil inventory --host web-01")]
+pub struct PrintInventoryOptions {
+    /// Print all groups and nodes; this is the default
+    #[arg(long, conflicts_with = "host")]
+    list: bool,
+    /// Print only the variables of this node
+    #[arg(long, value_name = "NODE")]
+    host: Option<String>,
+    /// Print the secrets in plain text; refused if the output is a terminal
+    #[arg(long)]
+    reveal_secrets: bool,
+}
+
 /// Prints nothing if a node is broken: a play would take a part of the hosts for all of them.
-pub fn print_inventory(host: Option<&str>, reveals_secrets: bool, context: &CliContext) -> CliResult {
-    if reveals_secrets && std::io::stdout().is_terminal() {
+pub fn print_inventory(options: &PrintInventoryOptions, context: &CliContext) -> CliResult {
+    let host = options.host.as_deref();
+    if options.reveal_secrets && std::io::stdout().is_terminal() {
         let problem = Problem::new("`--reveal-secrets` does not print to a terminal").kind(ProblemKind::Refused);
         return Err(problem.help("leave it out, or let Ansible run this command").into());
     }
 
-    let loaded = if reveals_secrets { context.load_workspace()? } else { context.load_workspace_without_keys()? };
+    let loaded =
+        if options.reveal_secrets { context.load_workspace()? } else { context.load_workspace_without_keys()? };
     let workspace = &loaded.workspace;
     let selection = host.map_or_else(|| NodeSelection::node("*"), |host| NodeSelection::names([host]));
     let catalogue = Catalogue::build(workspace, &selection)?;
     let groups = find_groups(workspace, &catalogue.entries)?;
 
-    let vault = reveals_secrets
+    let vault = options
+        .reveal_secrets
         .then(|| loaded.vault.with_fetcher(StoreReader::new(workspace, ui::progress::print_secret_progress)));
     let limit = context.settings(workspace.root())?.reveal_groups.unwrap_or_default();
     let named_groups = limit.split(',').map(str::trim).filter(|name| !name.is_empty());

@@ -17,6 +17,14 @@ use suil_hosts::run::{driver::find_schedule, layer_runner};
 const FOUND_WITH_EXAMPLES: &str =
     "suil found this with example facts: the whole module is checked once `suil facts` has read the node";
 
+/// Check the whole workspace without connecting
+///
+/// Checks every file, node, module, config and template, and reports all problems at once. It also updates the
+/// schemas in .suil/schema/, if your editor is set up to use them.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "No key is needed: a placeholder replaces each secret that cannot be decrypted.")]
+pub struct ValidateWorkspaceOptions {}
+
 /// Prints every problem of the workspace. Without a problem, prints its size.
 pub fn validate_workspace(context: &CliContext) -> CliResult {
     let mut loaded = None;

@@ -289,7 +289,7 @@ fn list_places(known: &[KnownStack]) -> Vec<(String, Option<String>)> {
 
 /// A stack that the command line names.
 pub fn request_stack(key: &str) -> SelectedStack {
-    SelectedStack { key: key.to_owned(), reasons: vec![AffectedReason::Requested.name().to_owned()], via: Vec::new() }
+    SelectedStack { key: key.to_owned(), reasons: vec![AffectedReason::Requested.word().to_owned()], via: Vec::new() }
 }
 
 /// A key in the format of the graph, with a normalised path.

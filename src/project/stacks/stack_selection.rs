@@ -75,7 +75,7 @@ impl StackContext {
                 return Err(affected.cycles.iter().map(|cycle| dependency_cycle_problem(cycle)).collect());
             }
             Some(affected) => Vec::from_iter(affected.affected.iter().map(|one| {
-                let reasons = one.reasons.iter().map(|reason| reason.name().to_owned()).collect();
+                let reasons = one.reasons.iter().map(|reason| reason.word().to_owned()).collect();
                 SelectedStack { key: one.key.clone(), reasons, via: one.via.clone() }
             })),
             None => named.iter().map(|key| request_stack(key)).collect(),

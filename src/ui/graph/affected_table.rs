@@ -25,7 +25,7 @@ pub fn render_affected(
         headings.extend(via.then_some("VIA"));
         let mut table = TextTable::new(headings);
         for one in &affected.affected {
-            let reasons = one.reasons.iter().copied().map(AffectedReason::name).collect::<Vec<_>>().join(", ");
+            let reasons = one.reasons.iter().copied().map(AffectedReason::word).collect::<Vec<_>>().join(", ");
             let mut row = vec![one.wave.to_string(), one.key.clone(), reasons];
             row.extend(mapped.then(|| one.environment.clone()));
             row.extend(locked.then(|| one.locked_by.as_ref().map(|holder| holder.who.clone()).unwrap_or_default()));

@@ -27,7 +27,7 @@ pub fn render_explanation(why: &StackExplanation, asked: bool, columns: Option<u
     }
     match &why.touched {
         Some(touched) => {
-            let reasons = touched.reasons.iter().copied().map(AffectedReason::name).collect::<Vec<_>>().join(", ");
+            let reasons = touched.reasons.iter().copied().map(AffectedReason::word).collect::<Vec<_>>().join(", ");
             line("affected", &format!("wave {}: {reasons}", touched.wave));
             for step in &why.way {
                 line("", &format_step(step));

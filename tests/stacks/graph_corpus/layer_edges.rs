@@ -50,7 +50,7 @@ fn scan(root: &Path) -> Graph {
 fn touched(graph: &Graph, path: &str) -> Vec<String> {
     let query = AffectedQuery { changed: vec![path.to_owned()], requested: Vec::new() };
     let all = graph::find_affected(graph, &query).affected;
-    let reasons = |one: &graph::AffectedStack| one.reasons.iter().map(|r| r.name()).collect::<Vec<_>>().join("+");
+    let reasons = |one: &graph::AffectedStack| one.reasons.iter().map(|r| r.word()).collect::<Vec<_>>().join("+");
     all.iter().map(|one| format!("{} {}", one.key, reasons(one))).collect()
 }
 

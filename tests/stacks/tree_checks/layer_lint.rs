@@ -112,14 +112,14 @@ fn every_rule_finds_what_it_is_for() {
     told.dedup();
     assert_eq!(told, want, "{found:#?}");
     for rule in LintRule::ALL {
-        assert!(found.iter().any(|found| found.starts_with(rule.name())), "{}", rule.name());
+        assert!(found.iter().any(|found| found.starts_with(rule.word())), "{}", rule.word());
     }
     let manual = read_repository_file("docs/migrate/cisco-stacks.md");
     for rule in LintRule::ALL {
         assert!(
-            manual.contains(&format!("| `{}` |", rule.name())),
+            manual.contains(&format!("| `{}` |", rule.word())),
             "{} is not in docs/migrate/cisco-stacks.md",
-            rule.name()
+            rule.word()
         );
     }
 }

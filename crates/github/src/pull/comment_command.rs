@@ -1,43 +1,15 @@
 //! Commands in comments: `suil apply stacks/a, stacks/b`.
 
-/// The actions that a comment can request.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum CommandVerb {
-    Plan,
-    Apply,
-    Resume,
-    Destroy,
-    Cancel,
-    Unlock,
-    Help,
-}
-
-impl CommandVerb {
-    pub const ALL: [CommandVerb; 7] = [
-        CommandVerb::Plan,
-        CommandVerb::Apply,
-        CommandVerb::Resume,
-        CommandVerb::Destroy,
-        CommandVerb::Cancel,
-        CommandVerb::Unlock,
-        CommandVerb::Help,
-    ];
-
-    pub fn word(self) -> &'static str {
-        match self {
-            CommandVerb::Plan => "plan",
-            CommandVerb::Apply => "apply",
-            CommandVerb::Resume => "resume",
-            CommandVerb::Destroy => "destroy",
-            CommandVerb::Cancel => "cancel",
-            CommandVerb::Unlock => "unlock",
-            CommandVerb::Help => "help",
-        }
-    }
-
-    /// The verb with this name, in any letter case.
-    pub fn of(word: &str) -> Option<CommandVerb> {
-        CommandVerb::ALL.into_iter().find(|verb| verb.word().eq_ignore_ascii_case(word))
+suil_terraform::words! {
+    /// The actions that a comment can request.
+    CommandVerb {
+        Plan = "plan",
+        Apply = "apply",
+        Resume = "resume",
+        Destroy = "destroy",
+        Cancel = "cancel",
+        Unlock = "unlock",
+        Help = "help",
     }
 }
 
@@ -100,7 +72,7 @@ fn parse_line(line: &str, is_only_line: bool) -> Option<CommentCommand> {
     }
     let word = words.next();
     let help = CommentCommand { verb: CommandVerb::Help, keys: word.map(str::to_owned).into_iter().collect() };
-    match word.map(CommandVerb::of) {
+    match word.map(|word| CommandVerb::of(&word.to_ascii_lowercase())) {
         Some(Some(CommandVerb::Help)) => Some(CommentCommand { keys: Vec::new(), ..help }),
         Some(Some(verb)) => {
             let keys = words.map(|word| word.trim_matches('`').to_owned()).filter(|word| !word.is_empty());

@@ -315,7 +315,7 @@ fn order_stacks(graph: &Graph, default: &Graph, sets: [AffectedSet; 2], notes: V
             instance: found.instance.clone(),
             workspace: found.workspace.clone(),
             wave: u32::try_from(wave).unwrap_or(u32::MAX),
-            reasons: found.reasons.iter().map(|reason| reason.name().to_owned()).collect(),
+            reasons: found.reasons.iter().map(|reason| reason.word().to_owned()).collect(),
             via: found.via.clone(),
             environment: found.environment.clone(),
             former_key: moved.get(key.as_str()).map(|key| (*key).to_owned()),

@@ -299,7 +299,7 @@ async fn post_graph(
 ) -> ApiResult {
     let call = require_runner(runner)?;
     read_body(body, MAX_GRAPH).await?;
-    runner_api::put_graph(api, call, id).await
+    api.run_blocking(move |api| runner_api::put_graph(api, call, id)).await
 }
 
 async fn post_heartbeat(
@@ -307,7 +307,8 @@ async fn post_heartbeat(
     runner: Runner,
     PathParams(names): PathParams<(String, String)>,
 ) -> ApiResult {
-    runner_api::put_heartbeat(api, require_runner(runner)?, names).await
+    let call = require_runner(runner)?;
+    api.run_blocking(move |api| runner_api::put_heartbeat(api, call, names)).await
 }
 
 async fn post_result(
@@ -319,7 +320,7 @@ async fn post_result(
 ) -> ApiResult {
     if let Some(call) = runner {
         let result: JobResult = read_json(body, MAX_RESULT).await?;
-        return runner_api::put_result(api, call.0, names, result).await;
+        return api.run_blocking(move |api| runner_api::put_result(api, call.0, names, result)).await;
     }
     require_scope(caller.as_deref(), Scope::Apply, None)?;
     let result: JobResult = read_json(body, MAX_RESULT).await?;
@@ -343,5 +344,5 @@ async fn post_check(
 ) -> ApiResult {
     let call = require_runner(runner)?;
     let request: CheckRequest = read_json(body, MAX_REQUEST).await?;
-    runner_api::put_check(api, call, names, request).await
+    api.run_blocking(move |api| runner_api::put_check(api, call, names, request)).await
 }

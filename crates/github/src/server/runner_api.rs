@@ -376,45 +376,37 @@ fn respond_with_run(
 ///
 /// # Errors
 /// The job does not belong to the run.
-pub async fn get_run(state: Arc<GithubApi>, call: RunnerCall, id: String) -> ApiResult {
-    state
-        .run_blocking(move |state| {
-            let runner = Runner::open(state, &call)?;
-            let (run, dispatch) = runner.find_run(&id, None)?;
-            let may_apply = run.mode == StackRunMode::Apply && runner.check_may_begin(&run, dispatch.as_ref()).is_ok();
-            let run = runner.load(run)?;
-            let mut sources = find_plan_sources(runner.server, &run)?;
-            for stack in dispatch.iter().filter(|_| may_apply).flat_map(|dispatch| &dispatch.stacks) {
-                let Some(source) = sources.get_mut(&stack.key) else { continue };
-                let key = plan_keys::find_identity(runner.server, &source.run)?;
-                let approved = describe_approved(runner.server, &run.run, &stack.key, source.outcome.as_ref())?;
-                source.access = Some(PlanAccess { key, approved });
-            }
-            respond(&run_to_json(&run, &sources))
-        })
-        .await
+pub fn get_run(state: &GithubApi, call: RunnerCall, id: String) -> ApiResult {
+    let runner = Runner::open(state, &call)?;
+    let (run, dispatch) = runner.find_run(&id, None)?;
+    let may_apply = run.mode == StackRunMode::Apply && runner.check_may_begin(&run, dispatch.as_ref()).is_ok();
+    let run = runner.load(run)?;
+    let mut sources = find_plan_sources(runner.server, &run)?;
+    for stack in dispatch.iter().filter(|_| may_apply).flat_map(|dispatch| &dispatch.stacks) {
+        let Some(source) = sources.get_mut(&stack.key) else { continue };
+        let key = plan_keys::find_identity(runner.server, &source.run)?;
+        let approved = describe_approved(runner.server, &run.run, &stack.key, source.outcome.as_ref())?;
+        source.access = Some(PlanAccess { key, approved });
+    }
+    respond(&run_to_json(&run, &sources))
 }
 
 /// `POST /v1/runs/ID/graph`: a job of a pull request asks which stacks it must plan. The server's own graph decides.
 ///
 /// # Errors
 /// The job does not belong to the run.
-pub async fn put_graph(state: Arc<GithubApi>, call: RunnerCall, id: String) -> ApiResult {
-    state
-        .run_blocking(move |state| {
-            let runner = Runner::open(state, &call)?;
-            let (run, _) = runner.find_run(&id, None)?;
-            runner.check_may_begin(&run, None)?;
-            let head = run.commit.clone().unwrap_or_default();
-            let number = run.pull_request().unwrap_or_default();
-            let change = pull_rows::find_change(&runner.server.database, runner.repo.id, number, &head)?;
-            let change = change.map(|row| row.change).unwrap_or_default();
-            let keys: Vec<String> = change.stacks.iter().map(|stack| stack.key.clone()).collect();
-            dispatches::add_foreign_jobs(&runner.server.database, &run.id, &keys, runner.claims.workflow_run())?;
-            runner.server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
-            respond(&change_to_json(&run.id, &change, &head))
-        })
-        .await
+pub fn put_graph(state: &GithubApi, call: RunnerCall, id: String) -> ApiResult {
+    let runner = Runner::open(state, &call)?;
+    let (run, _) = runner.find_run(&id, None)?;
+    runner.check_may_begin(&run, None)?;
+    let head = run.commit.clone().unwrap_or_default();
+    let number = run.pull_request().unwrap_or_default();
+    let change = pull_rows::find_change(&runner.server.database, runner.repo.id, number, &head)?;
+    let change = change.map(|row| row.change).unwrap_or_default();
+    let keys: Vec<String> = change.stacks.iter().map(|stack| stack.key.clone()).collect();
+    dispatches::add_foreign_jobs(&runner.server.database, &run.id, &keys, runner.claims.workflow_run())?;
+    runner.server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
+    respond(&change_to_json(&run.id, &change, &head))
 }
 
 fn change_to_json(run: &str, change: &ResolvedChange, head: &str) -> Value {
@@ -454,105 +446,86 @@ fn change_to_json(run: &str, change: &ResolvedChange, head: &str) -> Value {
 ///
 /// # Errors
 /// The job does not belong to the run.
-pub async fn put_heartbeat(state: Arc<GithubApi>, call: RunnerCall, (id, key): (String, String)) -> ApiResult {
-    state
-        .run_blocking(move |state| {
-            let runner = Runner::open(state, &call)?;
-            let (run, _) = runner.find_run(&id, Some(&key))?;
-            dispatches::put_phase(&runner.server.database, &id, &key, JobPhase::Running, None)?;
-            let stops = run.state == StackRunState::Superseded && run.mode != StackRunMode::Apply;
-            respond(&json!({ "stop": stops }))
-        })
-        .await
+pub fn put_heartbeat(state: &GithubApi, call: RunnerCall, (id, key): (String, String)) -> ApiResult {
+    let runner = Runner::open(state, &call)?;
+    let (run, _) = runner.find_run(&id, Some(&key))?;
+    dispatches::put_phase(&runner.server.database, &id, &key, JobPhase::Running, None)?;
+    let stops = run.state == StackRunState::Superseded && run.mode != StackRunMode::Apply;
+    respond(&json!({ "stop": stops }))
 }
 
 /// `POST /v1/runs/ID/stacks/KEY/result`
 ///
 /// # Errors
 /// The job does not belong to the run, or the stack has another result.
-pub async fn put_result(
-    state: Arc<GithubApi>,
-    call: RunnerCall,
-    (id, key): (String, String),
-    result: JobResult,
-) -> ApiResult {
-    state
-        .run_blocking(move |state| {
-            let runner = Runner::open(state, &call)?;
-            let server = runner.server;
-            let (run, _) = runner.find_run(&id, Some(&key))?;
-            if run.state == StackRunState::Superseded && run.mode != StackRunMode::Apply {
-                return Err(ApiError::conflict("superseded", "the pull request has a newer commit"));
-            }
-            let lost = || ApiError::not_found(format!("run `{id}` has no stack `{key}`"));
-            let stack = server.store.stacks(&id)?.into_iter().find(|stack| stack.stack == key).ok_or_else(lost)?;
-            if runner.claims.pull_request().is_some() {
-                let keys = std::slice::from_ref(&key);
-                dispatches::add_foreign_jobs(&server.database, &id, keys, runner.claims.workflow_run())?;
-            }
-            let redact = |text: Option<String>| text.map(|text| server.redactor.redact_text(&text));
-            let artifact = result
-                .plan_artifact
-                .clone()
-                .or_else(|| Some(stack_key::format_artifact_name(&key, Some(run.commit.as_deref()?))));
-            let result = JobResult {
-                plan_text: redact(result.plan_text),
-                error_text: redact(result.error_text),
-                log: redact(result.log),
-                details: OutcomeDetails { applied_plan: redact(result.details.applied_plan), ..result.details },
-                plan_artifact: artifact,
-                ..result
-            };
-            let stored = dispatches::put_result(&server.database, &id, &key, runner.claims.attempt(), &result)?;
-            if stored == ResultStored::Conflict {
-                return Err(ApiError::conflict("conflict", format!("`{key}` has another result in this run")));
-            }
-            if stored == ResultStored::New {
-                note_unsaved_state(server, &runner.repo, &run, &key, &result)
-                    .map_err(|error| ApiError::unavailable(error.to_string()))?;
-            }
-            server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
-            respond(
-                &json!({ "key": key, "status": result.status, "wave": stack.wave, "environment": stack.environment }),
-            )
-        })
-        .await
+pub fn put_result(state: &GithubApi, call: RunnerCall, (id, key): (String, String), result: JobResult) -> ApiResult {
+    let runner = Runner::open(state, &call)?;
+    let server = runner.server;
+    let (run, _) = runner.find_run(&id, Some(&key))?;
+    if run.state == StackRunState::Superseded && run.mode != StackRunMode::Apply {
+        return Err(ApiError::conflict("superseded", "the pull request has a newer commit"));
+    }
+    let lost = || ApiError::not_found(format!("run `{id}` has no stack `{key}`"));
+    let stack = server.store.stacks(&id)?.into_iter().find(|stack| stack.stack == key).ok_or_else(lost)?;
+    if runner.claims.pull_request().is_some() {
+        let keys = std::slice::from_ref(&key);
+        dispatches::add_foreign_jobs(&server.database, &id, keys, runner.claims.workflow_run())?;
+    }
+    let redact = |text: Option<String>| text.map(|text| server.redactor.redact_text(&text));
+    let artifact = result
+        .plan_artifact
+        .clone()
+        .or_else(|| Some(stack_key::format_artifact_name(&key, Some(run.commit.as_deref()?))));
+    let result = JobResult {
+        plan_text: redact(result.plan_text),
+        error_text: redact(result.error_text),
+        log: redact(result.log),
+        details: OutcomeDetails { applied_plan: redact(result.details.applied_plan), ..result.details },
+        plan_artifact: artifact,
+        ..result
+    };
+    let stored = dispatches::put_result(&server.database, &id, &key, runner.claims.attempt(), &result)?;
+    if stored == ResultStored::Conflict {
+        return Err(ApiError::conflict("conflict", format!("`{key}` has another result in this run")));
+    }
+    if stored == ResultStored::New {
+        note_unsaved_state(server, &runner.repo, &run, &key, &result)
+            .map_err(|error| ApiError::unavailable(error.to_string()))?;
+    }
+    server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
+    respond(&json!({ "key": key, "status": result.status, "wave": stack.wave, "environment": stack.environment }))
 }
 
 /// `POST /v1/runs/ID/stacks/KEY/checks/NAME`
 ///
 /// # Errors
 /// The job does not belong to the run, or the status is unknown.
-pub async fn put_check(
-    state: Arc<GithubApi>,
+pub fn put_check(
+    state: &GithubApi,
     call: RunnerCall,
     (id, key, name): (String, String, String),
     request: CheckRequest,
 ) -> ApiResult {
-    state
-        .run_blocking(move |state| {
-            let runner = Runner::open(state, &call)?;
-            let server = runner.server;
-            let (run, _) = runner.find_run(&id, Some(&key))?;
-            let status = StackCheckState::of(&request.status);
-            let status = status.ok_or_else(|| ApiError::invalid("`status` is not one of pass, warn, fail"))?;
-            if RESERVED.contains(&name.trim()) || name.len() > LONGEST_NAME || name.contains(char::is_control) {
-                return Err(ApiError::invalid("this cannot be the name of a check"));
-            }
-            let check = StackCheck {
-                run: id,
-                stack: key,
-                name,
-                state: status,
-                summary: server.redactor.redact_text(&request.summary),
-                details: server.redactor.redact_text(&request.details),
-                url: request.details_url.filter(|url| url.starts_with("https://")),
-                who: "runner".to_owned(),
-                at: clock::now(),
-            };
-            server.store.put_check(&check)?;
-            server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
-            respond(&json!({ "name": check.name, "status": status.word(), "summary": check.summary }))
-        })
-        .await
+    let runner = Runner::open(state, &call)?;
+    let server = runner.server;
+    let (run, _) = runner.find_run(&id, Some(&key))?;
+    let status = StackCheckState::of(&request.status);
+    let status = status.ok_or_else(|| ApiError::invalid("`status` is not one of pass, warn, fail"))?;
+    if RESERVED.contains(&name.trim()) || name.len() > LONGEST_NAME || name.contains(char::is_control) {
+        return Err(ApiError::invalid("this cannot be the name of a check"));
+    }
+    let check = StackCheck {
+        run: id,
+        stack: key,
+        name,
+        state: status,
+        summary: server.redactor.redact_text(&request.summary),
+        details: server.redactor.redact_text(&request.details),
+        url: request.details_url.filter(|url| url.starts_with("https://")),
+        who: "runner".to_owned(),
+        at: clock::now(),
+    };
+    server.store.put_check(&check)?;
+    server.request_progress(runner.repo.id, WorkScope::from_pull(run.pull_request()), clock::now())?;
+    respond(&json!({ "name": check.name, "status": status.word(), "summary": check.summary }))
 }

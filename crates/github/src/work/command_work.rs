@@ -437,7 +437,7 @@ fn require_open(seen: SeenPull) -> Result<OpenPull, GateFailure> {
 /// The list of commands. A word that is none of them is named first.
 fn describe_help(unknown: Option<&String>) -> CommandOutcome {
     let Some(word) = unknown else { return CommandOutcome::Answered(HELP.to_owned()) };
-    let near = find_nearest(word, CommandVerb::ALL.map(CommandVerb::word));
+    let near = find_nearest(word, CommandVerb::ALL.iter().map(|verb| verb.word()));
     let near = near.map(|near| format!(" Did you mean `suil {near}`?")).unwrap_or_default();
     CommandOutcome::Answered(format!("{} is no command.{near}\n\n{HELP}", code_span(word)))
 }

@@ -99,7 +99,7 @@ pub fn handle_item(server: &GithubServer, item: &WorkItem) -> Result<(), WorkErr
         (QueueJob::Reply(text), WorkScope::Pull(number)) => super::publish::reply(server, repo, number, &text),
         (QueueJob::Follow(run), WorkScope::Pull(number)) => super::cross_repo::plan_dependents(&work(number), &run),
         (QueueJob::Command(queued), WorkScope::Pull(number)) => {
-            let Some(verb) = CommandVerb::of(&queued.verb) else { return Ok(()) };
+            let Some(verb) = CommandVerb::of(&queued.verb.to_ascii_lowercase()) else { return Ok(()) };
             work(number).run_command(&CommandRequest {
                 command: &CommentCommand { verb, keys: queued.keys },
                 who: &queued.who,

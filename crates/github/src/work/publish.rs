@@ -207,7 +207,7 @@ impl Publication<'_> {
             .change
             .stacks
             .iter()
-            .filter(|stack| stack.reasons.iter().any(|reason| reason == AffectedReason::Requested.name()));
+            .filter(|stack| stack.reasons.iter().any(|reason| reason == AffectedReason::Requested.word()));
         let kept = kept.map(|stack| {
             format!("{} stays affected, since an earlier commit was applied to it", code_span(&stack.key))
         });

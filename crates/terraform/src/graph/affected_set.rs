@@ -44,32 +44,17 @@ pub struct AffectedStack {
     pub locked_by: Option<StackLockHolder>,
 }
 
-/// Why a stack is affected.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize)]
-#[serde(rename_all = "snake_case")]
-pub enum AffectedReason {
-    Changed,
-    WatchPath,
-    /// The host data that the templates of a layer read has changed.
-    HostData,
-    Module,
-    ReadsState,
-    Dependent,
-    Requested,
-}
-
-impl AffectedReason {
-    /// The name in every output.
-    pub fn name(self) -> &'static str {
-        match self {
-            AffectedReason::Changed => "changed",
-            AffectedReason::WatchPath => "watch_path",
-            AffectedReason::HostData => "host_data",
-            AffectedReason::Module => "module",
-            AffectedReason::ReadsState => "reads_state",
-            AffectedReason::Dependent => "dependent",
-            AffectedReason::Requested => "requested",
-        }
+crate::words! {
+    /// Why a stack is affected.
+    AffectedReason {
+        Changed = "changed",
+        WatchPath = "watch_path",
+        /// The host data that the templates of a layer read has changed.
+        HostData = "host_data",
+        Module = "module",
+        ReadsState = "reads_state",
+        Dependent = "dependent",
+        Requested = "requested",
     }
 }
 

@@ -21,24 +21,14 @@ pub struct ProcessIdentity {
     pub start: String,
 }
 
-/// The state of a process: running, ended or unknown.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum ProcessLiveness {
-    Alive,
-    /// It ran on this machine and has ended.
-    Gone,
-    /// It runs on another machine or in another container, so its state is unknown.
-    Unknown,
-}
-
-impl ProcessLiveness {
-    /// The name in every output.
-    pub fn word(self) -> &'static str {
-        match self {
-            ProcessLiveness::Alive => "alive",
-            ProcessLiveness::Gone => "gone",
-            ProcessLiveness::Unknown => "unknown",
-        }
+crate::words! {
+    /// The state of a process: running, ended or unknown.
+    ProcessLiveness {
+        Alive = "alive",
+        /// It ran on this machine and has ended.
+        Gone = "gone",
+        /// It runs on another machine or in another container, so its state is unknown.
+        Unknown = "unknown",
     }
 }
 

@@ -19,12 +19,13 @@ pub struct AddressModule {
     pub key: TerraformInstanceKey,
 }
 
-/// `managed` or `data`, as in states.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
-pub enum TerraformResourceMode {
-    Data,
-    Managed,
-    Ephemeral,
+crate::words! {
+    /// `managed` or `data`, as in states.
+    TerraformResourceMode {
+        Data = "data",
+        Managed = "managed",
+        Ephemeral = "ephemeral",
+    }
 }
 
 /// A resource, or an instance of one, in its module.
@@ -42,22 +43,6 @@ pub struct TerraformAddress {
     pub module: Vec<AddressModule>,
     /// `None` if the whole module is meant.
     pub resource: Option<AddressResource>,
-}
-
-impl TerraformResourceMode {
-    pub fn word(self) -> &'static str {
-        match self {
-            TerraformResourceMode::Data => "data",
-            TerraformResourceMode::Managed => "managed",
-            TerraformResourceMode::Ephemeral => "ephemeral",
-        }
-    }
-
-    pub fn read(word: &str) -> Option<TerraformResourceMode> {
-        [TerraformResourceMode::Data, TerraformResourceMode::Managed, TerraformResourceMode::Ephemeral]
-            .into_iter()
-            .find(|mode| mode.word() == word)
-    }
 }
 
 impl TerraformAddress {

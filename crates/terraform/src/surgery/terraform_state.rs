@@ -255,7 +255,7 @@ impl StateResource {
         let needed = |key: &str| text(key).ok_or_else(|| format!("it has no `{key}`"));
         let module = terraform_address::TerraformAddress::parse_module(&text("module").unwrap_or_default())
             .map_err(|e| format!("`module`: {e}"))?;
-        let mode = TerraformResourceMode::read(&needed("mode")?).ok_or("its `mode` is unknown")?;
+        let mode = TerraformResourceMode::of(&needed("mode")?).ok_or("its `mode` is unknown")?;
         let (kind, name) = (needed("type")?, needed("name")?);
         let items = match head.insert("instances".to_owned(), StateJson::Null) {
             None | Some(StateJson::Null) => Vec::new(),

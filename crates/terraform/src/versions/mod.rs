@@ -33,52 +33,29 @@ pub struct TerraformModuleVersion {
     pub used_by: Vec<String>,
 }
 
-/// The kind of ref that a requested version names.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum PinKind {
-    Tag,
-    Branch,
-    /// No ref has this name, and it looks like a commit id.
-    Commit,
-}
-
-impl PinKind {
-    /// The name in every output.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            PinKind::Tag => "tag",
-            PinKind::Branch => "branch",
-            PinKind::Commit => "commit",
-        }
+crate::words! {
+    /// The kind of ref that a requested version names.
+    PinKind {
+        Tag = "tag",
+        Branch = "branch",
+        /// No ref has this name, and it looks like a commit id.
+        Commit = "commit",
     }
 }
 
-/// How the version of a module compares with the newest one.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum VersionStatus {
-    Current,
-    Behind,
-    /// No version is requested, so the newest commit is used.
-    Unpinned,
-    /// The requested version is not a version number, or does not exist.
-    Unknown,
-    /// Its versions were not looked up.
-    NotLookedUp,
-    /// Its versions could not be listed.
-    Failed,
-}
-
-impl VersionStatus {
-    /// The name in every output.
-    pub fn as_str(self) -> &'static str {
-        match self {
-            VersionStatus::Current => "current",
-            VersionStatus::Behind => "behind",
-            VersionStatus::Unpinned => "unpinned",
-            VersionStatus::Unknown => "unknown",
-            VersionStatus::NotLookedUp => "not looked up",
-            VersionStatus::Failed => "failed",
-        }
+crate::words! {
+    /// How the version of a module compares with the newest one.
+    VersionStatus {
+        Current = "current",
+        Behind = "behind",
+        /// No version is requested, so the newest commit is used.
+        Unpinned = "unpinned",
+        /// The requested version is not a version number, or does not exist.
+        Unknown = "unknown",
+        /// Its versions were not looked up.
+        NotLookedUp = "not looked up",
+        /// Its versions could not be listed.
+        Failed = "failed",
     }
 }
 

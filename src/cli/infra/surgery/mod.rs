@@ -1,14 +1,10 @@
 //! `suil infra surgery` and its subcommands.
 
-mod edit;
-mod import;
-mod list;
-mod move_resources;
-mod remove;
-mod rename;
-mod undo;
-
 use crate::commands::CliResult;
+use crate::commands::infra::surgery::{
+    edit_layer_state, import_resource, list_resources, move_between_layers, remove_resources, rename_resource,
+    undo_state_edit,
+};
 use crate::project::CliContext;
 
 /// List, import, move, remove or edit the resources in a state
@@ -21,23 +17,23 @@ pub struct Args {
 
 #[derive(clap::Subcommand, Debug)]
 enum StateEditCommand {
-    List(list::Args),
-    Import(import::Args),
-    Remove(remove::Args),
-    Rename(rename::Args),
-    Move(move_resources::Args),
-    Edit(edit::Args),
-    Undo(undo::Args),
+    List(list_resources::ListResourcesOptions),
+    Import(import_resource::ImportResourceOptions),
+    Remove(remove_resources::RemoveResourcesOptions),
+    Rename(rename_resource::RenameResourceOptions),
+    Move(move_between_layers::MoveBetweenLayersOptions),
+    Edit(edit_layer_state::EditLayerStateOptions),
+    Undo(undo_state_edit::UndoStateEditOptions),
 }
 
 pub fn run(args: Args, context: &CliContext) -> CliResult {
     match args.command {
-        StateEditCommand::List(args) => list::run(args, context),
-        StateEditCommand::Import(args) => import::run(args, context),
-        StateEditCommand::Remove(args) => remove::run(args, context),
-        StateEditCommand::Rename(args) => rename::run(args, context),
-        StateEditCommand::Move(args) => move_resources::run(args, context),
-        StateEditCommand::Edit(args) => edit::run(args, context),
-        StateEditCommand::Undo(args) => undo::run(args, context),
+        StateEditCommand::List(args) => list_resources::list_resources(&args, context),
+        StateEditCommand::Import(args) => import_resource::import_resource(&args, context),
+        StateEditCommand::Remove(args) => remove_resources::remove_resources(&args, context),
+        StateEditCommand::Rename(args) => rename_resource::rename_resource(args, context),
+        StateEditCommand::Move(args) => move_between_layers::move_between_layers(args, context),
+        StateEditCommand::Edit(args) => edit_layer_state::edit_layer_state(&args, context),
+        StateEditCommand::Undo(args) => undo_state_edit::undo_state_edit(&args, context),
     }
 }

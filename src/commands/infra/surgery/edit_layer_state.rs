@@ -15,10 +15,28 @@ use suil_terraform::surgery::{self, SensitiveAttributes, TerraformState, diff_st
 const QUESTION: &str = "Write this state?";
 const INSTEAD: &str = "write it without asking with `--confirm`";
 
+/// Edit a state as text
+///
+/// Opens the state in your editor: STACKS_EDITOR, else EDITOR, else VISUAL. suil then shows your changes, with
+/// sensitive values hidden, and writes them if you confirm.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+suil increments the serial for you. The text is in a private folder, in memory if the system allows that, and is \
+removed when the editor exits.
+Example: EDITOR='code --wait' suil infra surgery edit")]
+pub struct EditLayerStateOptions {
+    /// Write without asking
+    #[arg(long, visible_alias = "yes", short_alias = 'y')]
+    confirm: bool,
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
 /// Opens the state of a layer in an editor, prints the changes, asks unless `confirm` is set, and writes the state.
-pub fn edit_layer_state(confirm: bool, change: &StateEditArgs, context: &CliContext) -> CliResult {
+pub fn edit_layer_state(options: &EditLayerStateOptions, context: &CliContext) -> CliResult {
+    let change = &options.change;
     let dry_run = change.dry_run;
-    if !confirm && !dry_run {
+    if !options.confirm && !dry_run {
         ui::prompt::require_terminal(QUESTION, INSTEAD)?;
     }
     let target = LayerTarget::new(&change.common, !change.dry_run, context)?;
@@ -36,7 +54,7 @@ pub fn edit_layer_state(confirm: bool, change: &StateEditArgs, context: &CliCont
     let agreed = match &edited {
         Ok(Some(after)) => {
             print_difference(&sensitive, state, after, &mask, context)?;
-            if confirm || dry_run { Ok(true) } else { editor.confirm(QUESTION, INSTEAD) }
+            if options.confirm || dry_run { Ok(true) } else { editor.confirm(QUESTION, INSTEAD) }
         }
         _ => Ok(true),
     };

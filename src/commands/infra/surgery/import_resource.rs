@@ -8,11 +8,28 @@ use crate::ui::ExitKind;
 use suil_base::core::Problem;
 use suil_terraform::surgery::{PulledState, TerraformState};
 
-/// Imports the resource that its provider calls `id`. `word` is its address in the code of the layer.
-pub fn import_resource(word: &str, id: &str, change: &StateEditArgs, context: &CliContext) -> CliResult {
-    let names = parse_addresses(&[word.to_owned()])?;
+/// Import an existing resource into a state
+///
+/// The resource must already be in the code.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra surgery import aws_instance.a i-0a1b2c3d")]
+pub struct ImportResourceOptions {
+    /// The address of the resource in the code
+    #[arg(value_name = "ADDRESS")]
+    address: String,
+    /// The id that the provider uses for the resource
+    #[arg(value_name = "ID", allow_hyphen_values = true)]
+    id: String,
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
+/// Imports the resource that its provider calls `id`. `address` is its address in the code of the layer.
+pub fn import_resource(options: &ImportResourceOptions, context: &CliContext) -> CliResult {
+    let change = &options.change;
+    let names = parse_addresses(std::slice::from_ref(&options.address))?;
     let Some(address) = names.into_iter().next().filter(|address| address.resource.is_some()) else {
-        let problem = Problem::usage(format!("`{}` is the address of a module", word));
+        let problem = Problem::usage(format!("`{}` is the address of a module", options.address));
         return Err(problem.expected("expected the address of a resource or of one of its instances").into());
     };
     let target = LayerTarget::new(&change.common, !change.dry_run, context)?;
@@ -26,7 +43,7 @@ pub fn import_resource(word: &str, id: &str, change: &StateEditArgs, context: &C
     }
     target.check_may_create(&target.owner, &before)?;
     let name = address.to_string();
-    let arguments = ["import", "-input=false", "-no-color", &name, id];
+    let arguments = ["import", "-input=false", "-no-color", &name, &options.id];
     let dry_run = change.dry_run;
     let resources = vec![(None, Some(address))];
     let mut report = StateEditReport { dry_run, did: "imported", resources, ..StateEditReport::default() };

@@ -11,10 +11,24 @@ use suil_terraform::surgery::{
     unknown_address_problem,
 };
 
+/// List the resources in a state
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra surgery list
+  suil infra surgery list module.shop --output json")]
+pub struct ListResourcesOptions {
+    /// List only these resources, instances or modules
+    #[arg(value_name = "ADDRESS")]
+    addresses: Vec<String>,
+    #[command(flatten)]
+    common: LayerTargetArgs,
+}
+
 /// Prints the resources in the state of a layer; with `addresses`, only those that these cover.
-pub fn list_resources(addresses: &[String], common: &LayerTargetArgs, context: &CliContext) -> CliResult {
-    let addresses = parse_addresses(addresses)?;
-    let target = LayerTarget::new(common, false, context)?;
+pub fn list_resources(options: &ListResourcesOptions, context: &CliContext) -> CliResult {
+    let addresses = parse_addresses(&options.addresses)?;
+    let target = LayerTarget::new(&options.common, false, context)?;
     let client = target.open(&target.owner)?;
     let state = client.pull()?.state;
     let items = state.as_ref().map(TerraformState::items).unwrap_or_default();

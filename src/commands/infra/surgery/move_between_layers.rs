@@ -26,13 +26,39 @@ pub struct StateMoveRequest {
     target: String,
 }
 
-/// Moves resources, instances or modules to the state of another layer, and plans both layers unless `no_plan` is set.
-pub fn move_between_layers(
-    request: StateMoveRequest,
+/// Move resources, instances or modules to the state of another stack or layer
+///
+/// Only the states are changed: move the code yourself. The resources are written to the target before they are removed
+/// from the source, so at least one state always has them. suil then plans both stacks and reports whether the code
+/// matches.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra surgery move aws_instance.a stacks/shop/layers/prod
+  suil infra surgery move module.a module.b --to ../prod
+  suil infra surgery move aws_instance.a ../prod --as 'aws_instance.b[0]'
+Three arguments are read as in cisco-open/stacks: FROM TO LAYER.")]
+pub struct MoveBetweenLayersOptions {
+    /// The addresses to move, then the target stack or layer
+    #[arg(value_name = "ADDRESS", required = true)]
+    words: Vec<String>,
+    /// The target stack or layer
+    #[arg(long, value_name = "TARGET")]
+    to: Option<String>,
+    /// The new address in the target
+    #[arg(long = "as", value_name = "ADDRESS")]
+    name: Option<String>,
+    /// Do not plan afterwards
+    #[arg(long)]
     no_plan: bool,
-    change: &StateEditArgs,
-    context: &CliContext,
-) -> CliResult {
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
+/// Moves resources, instances or modules to the state of another layer, and plans both layers unless `no_plan` is set.
+pub fn move_between_layers(options: MoveBetweenLayersOptions, context: &CliContext) -> CliResult {
+    let request = StateMoveRequest::new(options.words, options.to, options.name)?;
+    let change = &options.change;
     let origin = LayerTarget::new(&change.common, !change.dry_run, context)?;
     let receiver = find_receiver(&request.target, &origin, change)?;
     if receiver.key() == origin.owner.key() {
@@ -86,7 +112,7 @@ pub fn move_between_layers(
         told.serial = Some(serial);
     }
     report.undo = done.id;
-    let problems = match (no_plan, done.interrupted) {
+    let problems = match (options.no_plan, done.interrupted) {
         (true, _) => Problems::new(),
         (_, true) => Problem::new("interrupted, no plan was made").kind(ProblemKind::Interrupted).into(),
         _ => check_plans(&clients, &pairs, &mut report),

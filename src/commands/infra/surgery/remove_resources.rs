@@ -8,9 +8,23 @@ use crate::ui::ExitKind;
 use suil_base::core::Problems;
 use suil_terraform::surgery::{TerraformAddress, unknown_address_problem};
 
+/// Remove resources, instances or modules from a state, without destroying them
+///
+/// Terraform no longer manages them. If they are still in the code, the next apply creates them again.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra surgery remove aws_instance.a 'module.shop[\"eu\"]'")]
+pub struct RemoveResourcesOptions {
+    /// Addresses to remove; a module or a resource without a key means all its instances
+    #[arg(value_name = "ADDRESS", required = true)]
+    addresses: Vec<String>,
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
 /// Removes resources, instances or modules from the state of a layer. Nothing is destroyed.
-pub fn remove_resources(addresses: &[String], change: &StateEditArgs, context: &CliContext) -> CliResult {
-    let addresses = parse_addresses(addresses)?;
+pub fn remove_resources(options: &RemoveResourcesOptions, context: &CliContext) -> CliResult {
+    let change = &options.change;
+    let addresses = parse_addresses(&options.addresses)?;
     let target = LayerTarget::new(&change.common, !change.dry_run, context)?;
     let client = target.open(&target.owner)?;
     let before = client.pull()?;

@@ -8,9 +8,26 @@ use crate::ui::ExitKind;
 use suil_base::core::{Problem, Problems, Result};
 use suil_terraform::surgery::{TerraformAddress, TerraformState, transfer_instances};
 
+/// Give a resource, an instance or a module another address in its state
+///
+/// The code is not changed, so rename the resource there too.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "Example: suil infra surgery rename aws_instance.a 'aws_instance.b[\"blue\"]'")]
+pub struct RenameResourceOptions {
+    /// The current address
+    #[arg(value_name = "FROM")]
+    from: String,
+    /// The new address
+    #[arg(value_name = "TO")]
+    to: String,
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
 /// Changes the address of a resource, an instance or a module in the state of a layer. The code is not changed.
-pub fn rename_resource(from: String, to: String, change: &StateEditArgs, context: &CliContext) -> CliResult {
-    let names = parse_addresses(&[from, to])?;
+pub fn rename_resource(options: RenameResourceOptions, context: &CliContext) -> CliResult {
+    let change = &options.change;
+    let names = parse_addresses(&[options.from, options.to])?;
     let [from, to] = names.as_slice() else { return Err(Problem::new("two addresses are needed").into()) };
     let target = LayerTarget::new(&change.common, !change.dry_run, context)?;
     rename_in_state(&target, from, to, change.dry_run, context)

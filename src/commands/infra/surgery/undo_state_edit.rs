@@ -13,15 +13,36 @@ use suil_terraform::surgery::{
     undo,
 };
 
+/// Restore the states that a surgery changed
+///
+/// Without an id, undoes the last surgery, or the one that was interrupted. A state that has changed since then is not
+/// restored.
+#[derive(clap::Args, Debug)]
+#[command(after_help = "\
+Examples:
+  suil infra surgery undo
+  suil infra surgery undo --list")]
+pub struct UndoStateEditOptions {
+    /// The id of the surgery, or a prefix of it
+    #[arg(value_name = "SURGERY", conflicts_with = "list")]
+    id: Option<String>,
+    /// List what can be undone
+    #[arg(long)]
+    list: bool,
+    #[command(flatten)]
+    change: StateEditArgs,
+}
+
 /// Restores the states that an edit changed. `id` is the id of the edit or its beginning; without it, suil takes the
 /// last edit, or the interrupted one. With `list`, suil only prints the edits.
-pub fn undo_state_edit(id: Option<&str>, list: bool, change: &StateEditArgs, context: &CliContext) -> CliResult {
+pub fn undo_state_edit(options: &UndoStateEditOptions, context: &CliContext) -> CliResult {
+    let change = &options.change;
     let tree = StateEditTree::find(&change.common, !change.dry_run, context)?;
     let records = state_edit_record::list_records(&tree.root)?;
-    if list {
+    if options.list {
         return print_records(&records, context);
     }
-    let mut record = find_record(records, id)?;
+    let mut record = find_record(records, options.id.as_deref())?;
     record.acquire()?;
     let mut clients: Vec<StateClient> = Vec::new();
     for part in &record.manifest.layers {

@@ -35,30 +35,18 @@ pub struct DriftCheck {
     pub partial: Vec<String>,
 }
 
-/// The change since the last check.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum DriftChange {
-    Nothing,
-    /// It has drifted; before, it was clean or unknown.
-    Drifted,
-    /// It had drifted before, and other resources have drifted now.
-    Other,
-    /// It had drifted before, and is clean now.
-    Gone,
-    /// The check had another result before, and now cannot tell whether the stack has drifted.
-    Failed,
-}
-
-impl DriftChange {
-    /// The name in every output.
-    pub fn name(self) -> &'static str {
-        match self {
-            DriftChange::Nothing => "none",
-            DriftChange::Drifted => "drifted",
-            DriftChange::Other => "other",
-            DriftChange::Gone => "gone",
-            DriftChange::Failed => "failed",
-        }
+crate::words! {
+    /// The change since the last check.
+    DriftChange {
+        Nothing = "none",
+        /// It has drifted; before, it was clean or unknown.
+        Drifted = "drifted",
+        /// It had drifted before, and other resources have drifted now.
+        Other = "other",
+        /// It had drifted before, and is clean now.
+        Gone = "gone",
+        /// The check had another result before, and now cannot tell whether the stack has drifted.
+        Failed = "failed",
     }
 }
 
