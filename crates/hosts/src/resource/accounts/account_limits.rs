@@ -1,16 +1,16 @@
-//! The limits of an account in /etc/shadow: its last day, and the age of its password.
+//! The limits of an account in `/etc/shadow`: the day on which it expires, and the maximum age of its password.
 
 use super::user_fact::Account;
 use crate::resource::shared::{AttributeDiff, Attributes, GivenAttribute, Wanted};
 use chrono::{Days, NaiveDate};
 use suil_base::core::{PlainValue, Problem};
 
-/// The number for "no limit" in a change.
+/// The expiry day of an account that never expires.
 const NEVER: i64 = -1;
-/// The same for the age of a password, as account tools write it.
+/// The maximum age that account tools write for a password that never expires.
 const NO_AGE: i64 = 99_999;
 
-/// Both are numbers of days.
+/// `expires` is stored in days since 1970, as in `/etc/shadow`.
 #[derive(Clone, Attributes)]
 pub struct AccountLimits {
     /// The date from which the account is disabled, such as `2030-12-31`, or `never`.
@@ -21,11 +21,11 @@ pub struct AccountLimits {
     password_days: Option<i64>,
 }
 
-/// A limit that is given.
+/// One of the two attributes, if it is set.
 struct Limit {
     name: &'static str,
     wanted: i64,
-    /// `None` if the field of the account cannot be read.
+    /// Reads the account's current value. Returns `None` if `/etc/shadow` could not be read.
     find: fn(&Account) -> Option<i64>,
     describe: fn(i64) -> String,
 }
@@ -47,21 +47,21 @@ impl AccountLimits {
     pub fn diff(&self, account: Option<&Account>) -> Option<Vec<AttributeDiff>> {
         let mut diff = Vec::new();
         for Limit { name, wanted, find, describe } in self.list_given() {
-            let found = match account {
+            let current = match account {
                 Some(account) => Some(find(account)?),
                 None => None,
             };
-            if found != Some(wanted) {
-                diff.push(AttributeDiff::new(name, found.map(describe).as_deref(), Some(&describe(wanted))));
+            if current != Some(wanted) {
+                diff.push(AttributeDiff::new(name, current.map(describe).as_deref(), Some(&describe(wanted))));
             }
         }
         Some(diff)
     }
 
-    /// True if the account expires earlier than it did.
+    /// True if the change makes the account expire earlier than before.
     pub fn expires_earlier(&self, account: &Account) -> bool {
-        let found = find_last_day(account).filter(|day| *day != NEVER);
-        self.expires.is_some_and(|day| day != NEVER && found.is_none_or(|found| day < found))
+        let old_day = find_last_day(account).filter(|day| *day != NEVER);
+        self.expires.is_some_and(|day| day != NEVER && old_day.is_none_or(|old_day| day < old_day))
     }
 
     /// The arguments of `user_set`.
@@ -79,7 +79,7 @@ impl AccountLimits {
     }
 }
 
-/// The first days are refused: suil marks locked accounts with one of them.
+/// Dates in 1970 are refused, because suil marks a locked account with such a date.
 fn read_last_day(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
     let text = given.line()?;
     if text == "never" {

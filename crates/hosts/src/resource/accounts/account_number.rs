@@ -12,10 +12,10 @@ pub fn read_account_id(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
     }
 }
 
-/// Warns if an account that exists gets another number under `key`, which is `uid` or `gid`. The next account may get
-/// the old number, and with it the files.
+/// Warns that an existing account gets another number; `key` is `uid` or `gid`. Its files keep the old number, so a later
+/// account with that number would own them.
 pub fn warn_of_new_number(account: &dyn Resource, key: &str, old: &str, new: i64) -> Option<Problem> {
-    if old.is_empty() || old == new.to_string() {
+    if old.is_empty() || old == new.to_string() || !account.is_wanted() {
         return None;
     }
 

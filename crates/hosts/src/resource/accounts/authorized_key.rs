@@ -61,13 +61,13 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(AuthorizedKeyResource { common, user: user.into(), line: line.into(), body: body.into(), ensure }))
 }
 
-/// The name of the resource: the user, the type of the key and its last characters.
+/// Returns the resource's name, such as `kim: ssh-ed25519 …AAAABBBBCCCC`: the user, the key's type and its last characters.
 pub fn build_key_name(user: &str, kind: &str, body: &str) -> String {
     let tail: String = body.chars().skip(body.len().saturating_sub(12)).collect();
     format!("{user}: {kind} …{tail}")
 }
 
-/// The user in the name of such a resource.
+/// Returns the user in a name of the form `USER: …`.
 pub fn find_key_user(name: &str) -> &str {
     name.split_once(": ").map_or(name, |(user, _)| user)
 }
@@ -76,7 +76,7 @@ impl_declared!(AuthorizedKeyResource, KIND.name);
 
 impl Resource for AuthorizedKeyResource {
     fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request()]
+        vec![request_keys(&self.user)]
     }
 
     fn wanted(&self) -> PlainValue {
@@ -85,9 +85,10 @@ impl Resource for AuthorizedKeyResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let (user, is_wanted) = (self.user.as_str(), self.ensure.is_present());
-        let keys = facts.require::<KeysFact>(self, &self.request())?.into_keys();
+        let keys = facts.require::<KeysFact>(self, &request_keys(&self.user))?.into_keys();
         let precondition = keys.is_none().then(|| format!("`{user}` must come with an earlier operation"));
-        if keys.is_none() && is_wanted && !effects.has(&Effect::User(user.to_owned())) && !effects.any_package() {
+        let may_get_user = effects.has(&Effect::User(user.to_owned())) || effects.any_package();
+        if keys.is_none() && is_wanted && !may_get_user {
             return Err(self
                 .problem(&format!("user `{user}` does not exist on the node"))
                 .help(format!("declare `user {user}` before it")));
@@ -95,7 +96,7 @@ impl Resource for AuthorizedKeyResource {
 
         let keys = keys.unwrap_or_default();
         let text = keys.to_text();
-        let found_lines = Vec::from_iter(text.lines().filter(|line| self.is_in(line)).map(str::trim));
+        let found_lines = Vec::from_iter(text.lines().filter(|line| self.is_key_in(line)).map(str::trim));
         let verb = match (self.ensure, found_lines.as_slice()) {
             (Ensure::Present, []) => OperationVerb::Create,
             (Ensure::Present, [line]) if *line == self.line && !force => return Ok(Vec::new()),
@@ -121,7 +122,7 @@ impl Resource for AuthorizedKeyResource {
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
-        Some(self.request())
+        Some(request_keys(&self.user))
     }
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
@@ -137,9 +138,9 @@ impl Resource for AuthorizedKeyResource {
         let Some(mut keys) = read_keys(facts, &self.user).or(wanted_line.map(|_| UserKeys::default())) else { return };
 
         let text = keys.to_text();
-        let lines = text.lines().filter(|line| !self.is_in(line)).chain(wanted_line);
+        let lines = text.lines().filter(|line| !self.is_key_in(line)).chain(wanted_line);
         keys.content = Some(lines.flat_map(|line| [line, "\n"]).collect::<String>().into_bytes());
-        facts.put(&self.request(), &KeysFact::Account(keys));
+        facts.put(&request_keys(&self.user), &KeysFact::Account(keys));
     }
 
     fn as_part(&self) -> Option<&dyn PartRules> {
@@ -154,11 +155,7 @@ impl PartRules for AuthorizedKeyResource {
 }
 
 impl AuthorizedKeyResource {
-    fn request(&self) -> FactRequest {
-        request_keys(&self.user)
-    }
-
-    /// The reason for which sshd does not follow the file that suil writes.
+    /// Explains why the change has no effect on logins, for example because sshd reads another file.
     fn find_sshd_problem(&self, keys: &UserKeys) -> Option<Problem> {
         let other_file = keys.find_other_file(|body| body == self.body);
         if self.ensure.is_absent() {
@@ -180,7 +177,8 @@ impl AuthorizedKeyResource {
         Some(problem.help("give that path to the user or to root, and let no others write to it: `chmod go-w`"))
     }
 
-    fn is_in(&self, line: &str) -> bool {
+    /// True if this line of `authorized_keys` has the key, with any options and comment.
+    fn is_key_in(&self, line: &str) -> bool {
         !line.trim_start().starts_with('#') && line.split_ascii_whitespace().any(|word| word == self.body)
     }
 }

@@ -88,26 +88,19 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(GroupResource { common: from.common(from.name)?, attributes }))
 }
 
-/// The kind of the list's entry for a user whom `members` has added. Its name is `USER: GROUP`.
+/// The kind of id under which the node records a user whom `members` has added. The name of such an id is `USER: GROUP`.
 pub const MEMBER: &str = "member";
-
-pub fn to_member_entry(user: &str, group: &str) -> ResourceId {
-    ResourceId::new(MEMBER, &format!("{user}: {group}"))
-}
 
 /// Whether a `group` has this user in its `members`. `None` if it has no such list.
 pub fn has_member(group: &dyn Resource, user: &str) -> Option<bool> {
     Some(group.downcast::<GroupResource>()?.attributes.members.as_ref()?.iter().any(|member| member == user))
 }
 
-/// Checks that all tools accept the name of an account.
-///
-/// # Errors
-/// The name would be read as an option, or would damage the files with accounts.
+/// Refuses a name that a tool would read as an option, or that would damage `/etc/passwd` or `/etc/group`.
 pub fn check_account_name(from: &ResourceAttributes<'_>) -> Result<(), Problem> {
-    let good = |c: char| c.is_ascii_alphanumeric() || "_-.$".contains(c);
-    let first = |c: char| c.is_ascii_alphabetic() || c == '_';
-    if from.name.starts_with(first) && from.name.chars().all(good) && from.name.len() <= 32 {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.$".contains(c);
+    let may_be_first = |c: char| c.is_ascii_alphabetic() || c == '_';
+    if from.name.starts_with(may_be_first) && from.name.chars().all(is_allowed) && from.name.len() <= 32 {
         return Ok(());
     }
     Err(from
@@ -127,30 +120,29 @@ impl Resource for GroupResource {
     }
 
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found = facts.require::<GroupFact>(self, &self.request())?.into_entry();
+        let existing = facts.require::<GroupFact>(self, &self.request())?.into_entry();
         let change = match self.attributes.ensure {
-            Ensure::Present => self.change(found.as_ref(), facts, force),
-            Ensure::Absent => found.as_ref().map(|entry| self.remove(entry, facts)),
+            Ensure::Present => self.change(existing.as_ref(), facts, force),
+            Ensure::Absent => existing.as_ref().map(|entry| self.remove(entry, facts)),
         };
 
-        if change.is_some() && found.is_some_and(|entry| entry.source == GroupSource::Directory) {
+        if change.is_some() && existing.is_some_and(|entry| entry.source == GroupSource::Directory) {
             return Err(directory_service_problem(self));
         }
         Ok(Vec::from_iter(change))
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let new_gid = self.attributes.gid.filter(|_| self.attributes.ensure.is_present())?;
-        warn_of_new_number(self, "gid", &self.read_entry(facts)?.gid, new_gid)
+        warn_of_new_number(self, "gid", &self.read_entry(facts)?.gid, self.attributes.gid?)
     }
 
     fn simulate(&self, facts: &mut Facts) {
         let GroupAttributes { ensure, gid, members, .. } = &self.attributes;
-        let found = self.read_entry(facts).unwrap_or_default();
+        let existing = self.read_entry(facts).unwrap_or_default();
         let entry = GroupEntry {
             source: GroupSource::Files,
-            gid: gid.map_or(found.gid, |gid| gid.to_string()),
-            members: members.as_ref().map_or(found.members, |members| members.join(",")),
+            gid: gid.map_or(existing.gid, |gid| gid.to_string()),
+            members: members.as_ref().map_or(existing.members, |members| members.join(",")),
         };
         facts.put(&self.request(), &if ensure.is_present() { GroupFact::Present(entry) } else { GroupFact::Absent });
     }
@@ -175,10 +167,10 @@ impl GroupResource {
         facts.read::<GroupFact>(&self.request()).ok()?.into_entry()
     }
 
-    fn change(&self, found: Option<&GroupEntry>, facts: &Facts, force: bool) -> Option<ResourceChange> {
+    fn change(&self, existing: Option<&GroupEntry>, facts: &Facts, force: bool) -> Option<ResourceChange> {
         let (name, GroupAttributes { gid, system, members, .. }) = (self.name(), &self.attributes);
-        let (old_gid, gid) = (found.and_then(|entry| non_empty(&entry.gid)), gid.map(|gid| gid.to_string()));
-        let old_members = found.map(GroupEntry::list_members).unwrap_or_default();
+        let (old_gid, gid) = (existing.and_then(|entry| non_empty(&entry.gid)), gid.map(|gid| gid.to_string()));
+        let old_members = existing.map(GroupEntry::list_members).unwrap_or_default();
         let new_members = members.as_ref().unwrap_or(&old_members);
 
         let mut diff = ResourceDiff::default();
@@ -186,45 +178,46 @@ impl GroupResource {
             diff.add("gid", old_gid, gid.as_deref());
         }
         if *new_members != old_members {
-            diff.add("members", found.map(|_| old_members.join(", ")).as_deref(), Some(&new_members.join(", ")));
+            diff.add("members", existing.map(|_| old_members.join(", ")).as_deref(), Some(&new_members.join(", ")));
         }
-        if found.is_some() && diff.attributes.is_empty() && !force {
+        if existing.is_some() && diff.attributes.is_empty() && !force {
             return None;
         }
 
         let mut arguments = vec![name.to_owned(), gid.unwrap_or_default(), format_flag(*system).to_owned()];
         arguments.extend(members.as_ref().map(|members| members.join(",")));
         Some(ResourceChange {
-            made_parts: self.list_member_entries(new_members, &old_members),
-            removed_parts: self.list_member_entries(&old_members, new_members),
-            verb: if found.is_some() { OperationVerb::Change } else { OperationVerb::Create },
-            title: format!("{} group {name}", if found.is_some() { "change" } else { "create" }),
+            made_parts: self.list_memberships(new_members, &old_members),
+            removed_parts: self.list_memberships(&old_members, new_members),
+            verb: if existing.is_some() { OperationVerb::Change } else { OperationVerb::Create },
+            title: format!("{} group {name}", if existing.is_some() { "change" } else { "create" }),
             diff,
             action: OperationAction::call("group_set", arguments),
             brings: vec![Effect::Group(name.to_owned())],
-            guards_access: (found.is_some() || members.is_some()) && self.may_cut_access(&old_members, facts),
+            guards_access: (existing.is_some() || members.is_some()) && self.may_cut_access(&old_members, facts),
             ..ResourceChange::default()
         })
     }
 
-    /// The entries of the node's list for the `users` who are not among the `others`.
-    fn list_member_entries(&self, users: &[String], others: &[String]) -> Vec<ResourceId> {
-        users.iter().filter(|user| !others.contains(user)).map(|user| to_member_entry(user, self.name())).collect()
+    /// Returns the ids of the memberships of `users`, leaving out the users in `except`.
+    fn list_memberships(&self, users: &[String], except: &[String]) -> Vec<ResourceId> {
+        let users = users.iter().filter(|user| !except.contains(user));
+        users.map(|user| ResourceId::new(MEMBER, &format!("{user}: {}", self.name()))).collect()
     }
 
-    /// Rules of sshd and sudo can name any group, to admit its members or to refuse them.
+    /// True if a change of this group could lock suil out. Rules of sshd and sudo can admit or refuse the members of any group.
     fn may_cut_access(&self, old_members: &[String], facts: &Facts) -> bool {
         let mut members = old_members.iter().chain(self.attributes.members.iter().flatten());
         access_paths::GROUPS.contains(&self.name()) || members.any(|user| *user == facts.ssh_user)
     }
 
-    fn remove(&self, found: &GroupEntry, facts: &Facts) -> ResourceChange {
+    fn remove(&self, existing: &GroupEntry, facts: &Facts) -> ResourceChange {
         ResourceChange {
             verb: OperationVerb::Remove,
             title: format!("remove group {}", self.name()),
-            diff: ResourceDiff::of("gid", non_empty(&found.gid), None),
+            diff: ResourceDiff::of("gid", non_empty(&existing.gid), None),
             action: OperationAction::call("group_remove", [self.name()]),
-            guards_access: self.may_cut_access(&found.list_members(), facts),
+            guards_access: self.may_cut_access(&existing.list_members(), facts),
             ..ResourceChange::default()
         }
     }

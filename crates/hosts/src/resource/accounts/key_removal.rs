@@ -1,4 +1,5 @@
-//! Removes a key of a user. The node's list identifies it by its type and last characters.
+//! Removes an SSH key that is no longer in the data. The node has recorded only the name of its resource, such as
+//! `kim: ssh-ed25519 …AAAABBBBCCCC`, so the whole key is looked up in the user's `authorized_keys`.
 
 use super::authorized_key::{build_key_name, find_key_user};
 use super::keys_fact::{KeysFact, read_keys};
@@ -14,16 +15,14 @@ struct KeyRemoval {
     user: String,
 }
 
-/// Returns the resource for a name such as `kim: ssh-ed25519 …AAAABBBBCCCC`.
 pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
     let attributes = PlainValue::from_texts([("ensure", "absent")]);
     let declaration = ResourceDeclaration::new("authorized_key", name, attributes);
-    let common =
-        CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) };
+    let common = CommonAttributes::new(declaration, None);
     Arc::new(KeyRemoval { common, user: find_key_user(name).to_owned() })
 }
 
-/// The keys of a user in the facts: the resource name of each, and its line.
+/// Returns the resource name and the whole line of each key in a user's `authorized_keys`.
 pub fn list_keys(facts: &Facts, user: &str) -> Vec<(String, String)> {
     let content = read_keys(facts, user).unwrap_or_default().to_text();
     let lines = content.lines().map(str::trim).filter(|line| !line.starts_with('#'));
@@ -44,7 +43,7 @@ impl Resource for KeyRemoval {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         facts.require::<KeysFact>(self, &request_keys(&self.user))?;
-        self.find_key(facts).map_or(Ok(Vec::new()), |key| key.compare(facts, effects, force))
+        self.build_absent_key(facts).map_or(Ok(Vec::new()), |key| key.compare(facts, effects, force))
     }
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
@@ -58,7 +57,7 @@ impl Resource for KeyRemoval {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        if let Some(key) = self.find_key(facts) {
+        if let Some(key) = self.build_absent_key(facts) {
             key.simulate(facts);
         }
     }
@@ -79,8 +78,8 @@ impl PartRules for KeyRemoval {
 }
 
 impl KeyRemoval {
-    /// The whole key with this name.
-    fn find_key(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
+    /// Returns an `authorized_key` with `ensure = "absent"` for the whole key, if the user still has that key.
+    fn build_absent_key(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
         let (_, line) = list_keys(facts, &self.user).into_iter().find(|(name, _)| name == self.name())?;
         build_absent(self.kind(), &self.user, [("key", &line)]).ok()
     }

@@ -16,9 +16,9 @@ pub struct UserKeys {
     home: Option<String>,
     /// The content of `~/.ssh/authorized_keys`, if that exists.
     pub content: Option<Vec<u8>>,
-    /// If sshd may read other files: the path of each file that it reads, a tab, and the bodies of its keys.
+    /// Set if sshd may read other files. Each line has the path of a file, a tab, and the base64 parts of its keys.
     key_files: Option<Vec<String>>,
-    /// The path for whose owner or mode sshd ignores the keys, as `PATH is OWNER:GROUP MODE`; may be empty.
+    /// A path whose owner or mode makes sshd ignore the keys, as `PATH is OWNER:GROUP MODE`; may be empty.
     #[field(name = "unsafe")]
     pub unsafe_path: Option<String>,
 }
@@ -49,12 +49,12 @@ impl UserKeys {
         String::from_utf8_lossy(self.content.as_deref().unwrap_or_default()).into_owned()
     }
 
-    /// The path of each file that sshd reads, and the bodies of its keys.
+    /// Returns the path of each file that sshd reads, with the base64 parts of its keys.
     pub fn list_sshd_files(&self) -> impl Iterator<Item = (&str, &str)> {
         self.key_files.iter().flatten().filter_map(|line| line.split_once('\t'))
     }
 
-    /// A file that suil does not write, and in which sshd finds such a key. `is_sought` gets the base64 part of a key.
+    /// Finds a file that sshd reads but suil does not write, with a key whose base64 part `is_sought` accepts.
     pub fn find_other_file(&self, is_sought: impl Fn(&str) -> bool) -> Option<&str> {
         let managed_file = self.find_file()?;
         let mut other_files = self.list_sshd_files().filter(|(path, _)| *path != managed_file);

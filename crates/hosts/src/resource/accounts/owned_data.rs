@@ -1,4 +1,4 @@
-//! The files that a system account owns. The next account would get its number, and so its data.
+//! The files that a system account owns. If the account were removed, a later account with the same number would own them.
 
 use crate::resource::shared::{FactRequest, Fields, Resource};
 
@@ -15,7 +15,7 @@ impl OwnedDataFact {
         FactRequest::typed::<OwnedDataFact>("owned_data", [account.kind(), account.name()])
     }
 
-    /// The absolute paths. If there are too many, some are missing.
+    /// Returns the absolute paths. If the account owns many files, the node reports only the first ones.
     pub fn list_paths(&self) -> impl Iterator<Item = &str> {
         self.list.iter().map(|path| path.strip_prefix('.').unwrap_or(path))
     }

@@ -17,7 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
-    // Its content decides whether the login user needs it: see `plan/leftovers/login_sudo.rs`.
+    // Whether suil needs the file to become root depends on its content: see `plan/leftovers/login_sudo.rs`.
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
@@ -57,7 +57,7 @@ struct SudoerResource {
     file: FileResource,
     /// The same file with `Defaults:USER !authenticate`, for a node with such a later rule. No rule overrides that line.
     without_password: Option<FileResource>,
-    /// True if the file is removed only if the node's list of managed resources has it.
+    /// True if the file is removed only if the node has recorded that suil manages it.
     only_managed: bool,
 }
 
@@ -77,9 +77,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
             .expected("expected `ensure = \"absent\"` with it"));
     }
 
-    let text = rule.map(|rules| String::from_iter(rules.iter().map(|rule| format!("{}\n", rule.trim_end()))));
-    let content = text.map(|text| FileContent::Bytes(text.into_bytes().into()));
-    let content = content.or(from.content.clone()).filter(|_| present);
+    let to_text = |rules: Vec<String>| String::from_iter(rules.iter().map(|rule| format!("{}\n", rule.trim_end())));
+    let rule_content = rule.map(|rules| FileContent::Bytes(to_text(rules).into_bytes().into()));
+    let content = if present { rule_content.or(from.content.clone()) } else { None };
     if present && content.is_none() {
         let expected = "expected a rule such as `deploy ALL=(ALL:ALL) NOPASSWD: ALL`";
         return Err(from.attribute_problem("rule", "is missing").expected(expected));
@@ -109,7 +109,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }))
 }
 
-/// The user whom the only rule of a file allows everything without a password.
+/// Returns `anna` for a file whose only rule is `anna ALL=(ALL) NOPASSWD: ALL`.
 fn find_passwordless_user(rules: &str) -> Option<&str> {
     match Vec::from_iter(rules.split_whitespace())[..] {
         [user, "ALL=(ALL:ALL)" | "ALL=(ALL)", "NOPASSWD:", "ALL"] if !user.starts_with(['%', '#', '+']) => Some(user),
@@ -123,11 +123,12 @@ impl Resource for SudoerResource {
     file_content_methods!();
 
     fn requests(&self) -> Vec<FactRequest> {
-        let later = self
-            .without_password
-            .iter()
-            .flat_map(|file| [self.request_later_rules()].into_iter().chain(file.requests()));
-        self.file.requests().into_iter().chain(later).collect()
+        let mut requests = self.file.requests();
+        if let Some(file) = &self.without_password {
+            requests.push(self.request_later_rules());
+            requests.extend(file.requests());
+        }
+        requests
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -156,7 +157,7 @@ impl Resource for SudoerResource {
 
 impl SudoerResource {
     /// True if `only_managed` is set, and suil does not manage the file.
-    /// If the list cannot be read, the file counts as suil's: rights that left the data must not stay unnoticed.
+    /// If the node's record cannot be read, the file is removed anyway, so that withdrawn rights do not stay unnoticed.
     fn spares_unmanaged_file(&self, facts: &Facts) -> bool {
         if !self.only_managed {
             return false;
@@ -169,14 +170,17 @@ impl SudoerResource {
         FactRequest::typed::<LaterRulesFact>("sudoers_after", [self.name()])
     }
 
-    /// The node is asked only about a file that has a form `without_password`.
+    /// Returns an empty answer for a file without `without_password`, because the node is not asked then.
     fn read_later_rules(&self, facts: &Facts) -> LaterRulesFact {
         facts.read(&self.request_later_rules()).unwrap_or_default()
     }
 
-    /// The file with the desired effect on this node.
+    /// Chooses the version of the file that has the desired effect on this node.
     fn file_for(&self, facts: &Facts) -> &FileResource {
-        self.without_password.as_ref().filter(|_| self.read_later_rules(facts).requires_password).unwrap_or(&self.file)
+        match &self.without_password {
+            Some(file) if self.read_later_rules(facts).requires_password => file,
+            _ => &self.file,
+        }
     }
 }
 

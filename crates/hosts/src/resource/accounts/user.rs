@@ -1,4 +1,7 @@
 //! `user`: a local account, its groups and its password hash.
+//!
+//! This file connects the attributes (`user_attributes.rs`) and the node's answer (`user_fact.rs`) to their comparison
+//! (`user_change.rs`). A user's SSH keys and group memberships are its "parts": the node records which of them suil has added.
 
 use super::account_number::warn_of_new_number;
 use super::group::check_account_name;
@@ -6,7 +9,7 @@ use super::keys_fact::read_keys;
 use super::owned_data::OwnedDataFact;
 use super::user_attributes::UserAttributes;
 use super::user_change::{UserComparison, to_membership_id};
-use super::user_fact::{Account, OwnKey, PasswdEntry, ShellFile, UserFact, UserState};
+use super::user_fact::{Account, GeneratedKey, PasswdEntry, ShellFile, UserFact, UserState};
 use super::{authorized_key, group, key_removal};
 use crate::impl_declared;
 use crate::resource::shared::node_memory::NodeMemory;
@@ -68,10 +71,9 @@ pub fn find_user_attributes(resource: &dyn Resource) -> Option<&UserAttributes> 
     resource.downcast::<UserResource>().map(|user| &user.attributes)
 }
 
-/// The number that the node has for a `user`.
+/// Returns the uid that a `user` resource currently has on the node.
 pub fn find_uid(user: &dyn Resource, facts: &Facts) -> Option<u32> {
-    let fact: UserFact = facts.read(&user.downcast::<UserResource>()?.request()).ok()?;
-    fact.to_account()?.entry.uid.parse().ok()
+    user.downcast::<UserResource>()?.read_account(facts)?.entry.uid.parse().ok()
 }
 
 pub fn to_user_id(name: &str) -> ResourceId {
@@ -92,8 +94,8 @@ impl Resource for UserResource {
 
     fn list_dependencies(&self) -> Vec<ResourceId> {
         let UserAttributes { group, groups, .. } = &self.attributes;
-        let names = group.iter().chain(groups.iter().flatten()).filter(|_| self.is_wanted());
-        names.map(|name| ResourceId::new(group::KIND.name, name)).collect()
+        let names = group.iter().chain(groups.iter().flatten());
+        if self.is_wanted() { names.map(|name| ResourceId::new(group::KIND.name, name)).collect() } else { Vec::new() }
     }
 
     fn tools(&self) -> Vec<&'static str> {
@@ -104,12 +106,13 @@ impl Resource for UserResource {
         self.has_exclusive_keys().then(|| key_removal::request_keys(self.name()))
     }
 
+    /// With `only_keys`, reports keys that sshd finds in a file that suil does not write.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let fault = match facts.get(&self.request_verification()?)? {
-            FactAnswer::Unknown(words) => format!("its keys cannot be read: {words}"),
+            FactAnswer::Unknown(reason) => format!("its keys cannot be read: {reason}"),
             FactAnswer::Known(_) => {
-                let own_keys = key_removal::list_keys(facts, self.name());
-                let is_unlisted = |body: &str| own_keys.iter().all(|(_, line)| !line.contains(body));
+                let managed_keys = key_removal::list_keys(facts, self.name());
+                let is_unlisted = |body: &str| managed_keys.iter().all(|(_, line)| !line.contains(body));
                 format!("sshd finds other keys in {}", read_keys(facts, self.name())?.find_other_file(is_unlisted)?)
             }
         };
@@ -125,8 +128,9 @@ impl Resource for UserResource {
         let mut requests = vec![self.request()];
         requests.extend(not_groups_if.as_ref().map(|path| path::request_path(path, ContentDetail::Nothing)));
 
-        let new_home = home.as_deref().filter(|_| self.is_wanted());
-        if new_home.is_some() || !self.is_wanted() && *remove_home {
+        // A home that is moved or deleted must not contain a mount point.
+        let new_home = if self.is_wanted() { home.as_deref() } else { None };
+        if new_home.is_some() || (!self.is_wanted() && *remove_home) {
             requests.push(mounts_below::request_home_mounts(self.name(), new_home));
         }
         requests
@@ -142,27 +146,26 @@ impl Resource for UserResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: UserFact = facts.require(self, &self.request())?;
-        let found = fact.to_account();
+        let account = fact.to_account();
 
-        let mut wanted = self.resolve_attributes(found.as_ref(), facts)?;
-        let is_named = |group: &String| self.attributes.not_groups.contains(group);
-        wanted.not_groups.retain(|group| is_named(group) || !self.is_declared_member(group, effects));
+        // The user stays in a group whose own `members` name the user, unless `not_groups` says otherwise.
+        let mut wanted = self.resolve_attributes(account.as_ref(), facts)?;
+        let is_explicit = |group: &String| self.attributes.not_groups.contains(group);
+        wanted.not_groups.retain(|group| is_explicit(group) || !self.is_declared_member(group, effects));
 
-        UserComparison { user: self, wanted, fact, found, facts, effects }.list_changes(force)
+        UserComparison { user: self, wanted, fact, account, facts, effects }.list_changes(force)
     }
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let new_uid = self.attributes.uid.filter(|_| self.is_wanted())?;
-        let account = facts.read::<UserFact>(&self.request()).ok()?.to_account()?;
-        warn_of_new_number(self, "uid", &account.entry.uid, new_uid)
+        warn_of_new_number(self, "uid", &self.read_account(facts)?.entry.uid, self.attributes.uid?)
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let found = facts.read::<UserFact>(&self.request()).ok().and_then(|fact| fact.to_account());
-        let wanted = self.resolve_attributes(found.as_ref(), facts).unwrap_or_else(|_| self.attributes.clone());
+        let account = self.read_account(facts);
+        let wanted = self.resolve_attributes(account.as_ref(), facts).unwrap_or_else(|_| self.attributes.clone());
 
         let state = match wanted.ensure {
-            Ensure::Present => UserState::Local(simulate_account(self.name(), &wanted, found)),
+            Ensure::Present => UserState::Local(simulate_account(self.name(), &wanted, account)),
             Ensure::Absent => UserState::Absent { old_home: String::new() },
         };
         facts.put(&self.request(), &UserFact { shell_file: self.is_wanted().then_some(ShellFile::Program), state });
@@ -185,7 +188,7 @@ impl AccountRules for UserResource {
     fn list_parts(&self, facts: &Facts) -> Vec<ResourceId> {
         let keys = key_removal::list_keys(facts, self.name()).into_iter();
         let keys = keys.map(|(name, _)| ResourceId::new(authorized_key::KIND.name, &name));
-        keys.chain(self.list_foreign_groups(facts).iter().map(|group| self.to_membership(group))).collect()
+        keys.chain(self.list_undeclared_memberships(facts)).collect()
     }
 
     fn list_login_parts(&self, facts: &Facts) -> Vec<ResourceId> {
@@ -193,8 +196,8 @@ impl AccountRules for UserResource {
             return Vec::new();
         }
 
-        // One of several keys may belong to someone else.
-        let mut parts: Vec<_> = access_paths::GROUPS.iter().map(|group| self.to_membership(group)).collect();
+        let mut parts = Vec::from_iter(access_paths::GROUPS.iter().map(|group| to_membership_id(self.name(), group)));
+        // If the user has several keys, suil cannot tell which key it logs in with.
         if let [(only_key, _)] = key_removal::list_keys(facts, self.name()).as_slice() {
             parts.push(ResourceId::new(authorized_key::KIND.name, only_key));
         }
@@ -213,56 +216,60 @@ impl UserResource {
         FactRequest::typed::<UserFact>("user", [self.name(), home.as_deref().unwrap_or(""), shell.unwrap_or("")])
     }
 
-    /// The attributes for this node. A new user gets the initial shell. An existing one also leaves the groups to which suil had added
-    /// the user, and which are no longer in the data.
-    fn resolve_attributes(&self, found: Option<&Account>, facts: &Facts) -> Result<UserAttributes, Problem> {
-        let list = &NodeMemory::read(facts).managed;
+    fn read_account(&self, facts: &Facts) -> Option<Account> {
+        facts.read::<UserFact>(&self.request()).ok()?.to_account()
+    }
+
+    /// Adapts the attributes to this node. A new user gets `initial_shell`. An existing user is also removed from the
+    /// groups that suil added earlier and that are no longer in `groups`.
+    fn resolve_attributes(&self, account: Option<&Account>, facts: &Facts) -> Result<UserAttributes, Problem> {
+        let managed = &NodeMemory::read(facts).managed;
         let mut wanted = self.attributes.clone();
 
-        // If the node's list does not know who created the path, its existence decides.
+        // `not_groups` applies only if the path exists, and suil is not known to have created it.
         if let Some(condition) = &wanted.not_groups_if {
             let state: PathState = facts.require(self, &path::request_path(condition, ContentDetail::Nothing))?;
-            if state.kind == PathType::Missing || list.has_made_path(condition) {
+            if state.kind == PathType::Missing || managed.has_made_path(condition) {
                 wanted.not_groups.clear();
             }
         }
 
-        let Some(account) = found else {
+        let Some(account) = account else {
             wanted.shell = wanted.shell.or(wanted.initial_shell.take());
             return Ok(wanted);
         };
         for group in &account.groups {
             let has_left_data = wanted.groups.as_ref().is_some_and(|groups| !groups.contains(group));
-            if has_left_data && !wanted.not_groups.contains(group) && list.is_made(&self.to_membership(group)) {
+            let was_added_by_suil = managed.is_made(&to_membership_id(self.name(), group));
+            if has_left_data && was_added_by_suil && !wanted.not_groups.contains(group) {
                 wanted.not_groups.push(group.clone());
             }
         }
         Ok(wanted)
     }
 
+    /// True if a `group` resource with this name has the user in its `members`.
     fn is_declared_member(&self, group: &str, effects: &PlannedEffects) -> bool {
-        let mut groups = effects.declared.iter().filter(|one| one.kind() == group::KIND.name && one.name() == group);
-        groups.any(|declared| group::has_member(&**declared, self.name()) == Some(true))
+        let mut declared = effects.declared.iter().filter(|resource| resource.name() == group);
+        declared.any(|resource| group::has_member(&**resource, self.name()) == Some(true))
     }
 
-    fn to_membership(&self, group: &str) -> ResourceId {
-        to_membership_id(self.name(), group)
-    }
-
-    /// The groups of a local user that are not in the data and that the plan does not remove.
-    fn list_foreign_groups(&self, facts: &Facts) -> Vec<String> {
+    /// The memberships that a local user keeps after the run, although they are not in `groups`.
+    fn list_undeclared_memberships(&self, facts: &Facts) -> Vec<ResourceId> {
         let state = facts.read(&self.request()).map(|fact: UserFact| fact.state);
         let (Some(groups), Ok(UserState::Local(account))) = (&self.attributes.groups, state) else { return Vec::new() };
 
         let wanted = self.resolve_attributes(Some(&account), facts).unwrap_or_else(|_| self.attributes.clone());
         let primary = wanted.group.as_ref().unwrap_or(&account.entry.group);
-        let after = wanted.list_groups_after(&account.groups).into_iter();
-        after.filter(|group| !groups.contains(group) && group != primary).collect()
+        let kept_groups = wanted.list_groups_after(&account.groups);
+        let undeclared = kept_groups.iter().filter(|group| !groups.contains(group) && *group != primary);
+        undeclared.map(|group| to_membership_id(self.name(), group)).collect()
     }
 }
 
-fn simulate_account(name: &str, wanted: &UserAttributes, found: Option<Account>) -> Account {
-    let mut account = found.unwrap_or_else(|| Account {
+/// Returns the account as the node would report it after the change.
+fn simulate_account(name: &str, wanted: &UserAttributes, old_account: Option<Account>) -> Account {
+    let mut account = old_account.unwrap_or_else(|| Account {
         entry: PasswdEntry { home: format!("/home/{name}"), group: name.to_owned(), ..PasswdEntry::default() },
         ..Account::default()
     });
@@ -282,8 +289,8 @@ fn simulate_account(name: &str, wanted: &UserAttributes, found: Option<Account>)
     Account {
         groups: wanted.list_groups_after(&account.groups),
         password: wanted.password.as_ref().map_or(account.password, |hash| digest::sha256(hash.as_bytes())),
-        home_folder: wanted.creates_home().then_some(true).or(account.home_folder),
-        ssh_key: if wanted.create_ssh_key { OwnKey::Yes } else { account.ssh_key },
+        home_folder: if wanted.creates_home() { Some(true) } else { account.home_folder },
+        ssh_key: if wanted.create_ssh_key { GeneratedKey::Yes } else { account.ssh_key },
         locked: false,
         keys_refused: false,
         ..account

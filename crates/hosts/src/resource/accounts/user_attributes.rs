@@ -67,14 +67,15 @@ impl UserAttributes {
         self.create_home.unwrap_or(!self.system)
     }
 
+    /// True if the user must be in `groups` and in no other group.
     pub fn has_exact_groups(&self) -> bool {
         self.only_groups && self.groups.is_some()
     }
 
-    /// The groups after the change, of a user who is in the groups `found`.
-    pub fn list_groups_after(&self, found: &[String]) -> Vec<String> {
+    /// Returns the groups that a user who is now in `old_groups` has after the change.
+    pub fn list_groups_after(&self, old_groups: &[String]) -> Vec<String> {
         let stays = |name: &&String| !self.has_exact_groups() && !self.not_groups.contains(name);
-        let mut after: Vec<String> = found.iter().filter(stays).cloned().collect();
+        let mut after: Vec<String> = old_groups.iter().filter(stays).cloned().collect();
         for name in self.groups.iter().flatten() {
             if !after.contains(name) {
                 after.push(name.clone());
@@ -84,6 +85,7 @@ impl UserAttributes {
     }
 }
 
+/// Reads a text for a field of `/etc/passwd`, where colons separate the fields.
 fn read_passwd_text(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     let text = given.line()?;
     if text.contains(':') {

@@ -1,10 +1,10 @@
-//! The changes that make an account what its `user` says.
+//! Compares a `user` with the account on the node, and builds the changes: one for the account, and one for its password.
 
 use super::authorized_key::{self, find_key_user};
 use super::group::{self, directory_service_problem};
 use super::user_attributes::UserAttributes;
-use super::user_fact::{Account, OwnKey, UNREADABLE, UserFact, UserState};
-use super::user_login::{HomeStep, ShellState, ask_for_services, check_login_shell, plan_home, refuses_logins};
+use super::user_fact::{Account, GeneratedKey, UNREADABLE, UserFact, UserState};
+use super::user_login::{HomeStep, ShellState, build_process_check, check_login_shell, plan_home, refuses_logins};
 use crate::resource::shared::node_memory::{MEMBERSHIP, NodeMemory};
 use crate::resource::shared::path::unknown_state_problem;
 use crate::resource::shared::*;
@@ -17,7 +17,7 @@ pub struct UserComparison<'a> {
     pub wanted: UserAttributes,
     pub fact: UserFact,
     /// `None` if the user does not exist.
-    pub found: Option<Account>,
+    pub account: Option<Account>,
     pub facts: &'a Facts,
     pub effects: &'a PlannedEffects,
 }
@@ -41,30 +41,27 @@ struct UserSet<'a> {
 
 impl UserComparison<'_> {
     pub fn list_changes(&self, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let mut changes = match (self.wanted.ensure, &self.found) {
+        let mut changes = match (self.wanted.ensure, &self.account) {
             (Ensure::Absent, None) => Vec::new(),
             (Ensure::Absent, Some(account)) => vec![self.remove(account)?],
             (Ensure::Present, _) => {
-                let changes = [self.change_account(force)?, self.change_password(force)?, self.accept_keys()];
+                let changes = [self.change_account(force)?, self.change_password(force)?, self.unlock_key_login()];
                 changes.into_iter().flatten().collect()
             }
         };
 
-        if !changes.is_empty() && self.fact.is_in_directory() {
+        if !changes.is_empty() && matches!(self.fact.state, UserState::Directory { .. }) {
             return Err(directory_service_problem(self.user));
         }
         for change in &mut changes {
-            change.guards_access = self.found.is_some() && self.facts.ssh_user == self.user.name();
+            change.guards_access = self.account.is_some() && self.facts.ssh_user == self.user.name();
         }
         Ok(changes)
     }
 
     fn change_account(&self, force: bool) -> Result<Option<ResourceChange>, Problem> {
-        let (name, is_new) = (self.user.name(), self.found.is_none());
-        let shell = match &self.wanted.shell {
-            Some(shell) => check_login_shell(self.user, shell, self.fact.shell_file, self.effects)?,
-            None => ShellState::Present,
-        };
+        let (name, is_new) = (self.user.name(), self.account.is_none());
+        let shell = check_login_shell(self.user, self.wanted.shell.as_deref(), self.fact.shell_file, self.effects)?;
         let home = self.plan_home()?;
         let diff = self.diff_account(home)?;
         if !is_new && diff.attributes.is_empty() && !force {
@@ -78,22 +75,21 @@ impl UserComparison<'_> {
             brings: vec![Effect::User(name.to_owned())],
             ..ResourceChange::default()
         };
-        match &self.found {
+        match &self.account {
             None => self.add_effects_of_creation(&mut change),
             Some(account) => {
-                change.obstacles.extend(ask_for_services(&diff, &account.entry.uid, self.effects));
+                change.obstacles.extend(build_process_check(&diff, &account.entry.uid, self.effects));
                 change.revokes = self.list_lost_access(account);
             }
         }
 
-        if shell == ShellState::Awaited && self.sets(&diff, "shell") {
+        if shell == ShellState::InstalledEarlier && self.sets_attribute(&diff, "shell") {
             let note = self.wanted.shell.as_ref().map(|path| format!("{path} must come with an earlier operation"));
             change.judged_then = note.map(ChangeNote::Precondition);
         }
         if diff.has("groups") {
-            let (before, after) = (self.found_groups(), self.wanted.list_groups_after(self.found_groups()));
-            change.made_parts = self.list_memberships(&after, before);
-            change.removed_parts = self.list_memberships(before, &after);
+            change.made_parts = self.list_memberships(&self.new_groups(), self.old_groups());
+            change.removed_parts = self.list_memberships(self.old_groups(), &self.new_groups());
         }
         if diff.has("ssh_key") {
             change.undo.stays.push((format!("the ssh key of {name}"), "others may know it by now"));
@@ -106,16 +102,16 @@ impl UserComparison<'_> {
         let new_home = self.wanted.home.as_deref();
 
         let step = if self.wanted.creates_home() { plan_home(self.user, new_home, account)? } else { None };
-        if step == Some(HomeStep::Moves) {
+        if step == Some(HomeStep::Move) {
             check_leaving_home(self.user, &account.entry.home, new_home, self.facts, self.effects)?;
         }
         Ok(step)
     }
 
-    /// The differences except the password.
+    /// Lists all differences except the password.
     fn diff_account(&self, home: Option<HomeStep>) -> Result<ResourceDiff, Problem> {
-        let (wanted, found) = (&self.wanted, self.found.as_ref());
-        let entry = found.map(|account| &account.entry);
+        let (wanted, account) = (&self.wanted, self.account.as_ref());
+        let entry = account.map(|account| &account.entry);
         let mut diff = ResourceDiff::default();
 
         if let Some(uid) = wanted.uid.map(|uid| uid.to_string())
@@ -131,18 +127,19 @@ impl UserComparison<'_> {
         diff.attributes.extend(self.diff_groups());
         diff.attributes.extend(wanted.list_plain().iter().filter_map(|attribute| attribute.diff(entry)));
 
-        let limits = wanted.limits.diff(found);
+        let limits = wanted.limits.diff(account);
         diff.attributes.extend(limits.ok_or_else(|| unknown_state_problem(self.user, "/etc/shadow cannot be read"))?);
-        match found.map_or(OwnKey::No, |account| account.ssh_key) {
+        match account.map_or(GeneratedKey::No, |account| account.ssh_key) {
             _ if !wanted.create_ssh_key => {}
-            OwnKey::Yes => {}
-            OwnKey::No => diff.add("ssh_key", None, Some("made on the node")),
-            OwnKey::Unreadable => return Err(unknown_state_problem(self.user, "the home folder cannot be read")),
+            GeneratedKey::Yes => {}
+            GeneratedKey::No => diff.add("ssh_key", None, Some("made on the node")),
+            GeneratedKey::Unreadable => return Err(unknown_state_problem(self.user, "the home folder cannot be read")),
         }
 
         if let Some((step, entry)) = home.zip(entry) {
             diff.attributes.push(step.describe(&entry.home, wanted.home.as_deref().unwrap_or(&entry.home)));
         }
+        // A new user takes over the home folder that a removed account has left, unless it belongs to root.
         if let UserState::Absent { old_home: owner } = &self.fact.state
             && wanted.creates_home()
             && !["", "0"].contains(&owner.as_str())
@@ -150,63 +147,66 @@ impl UserComparison<'_> {
             let before = format!("exists, of the user with the number {owner}");
             diff.add("home folder", Some(&before), Some(&format!("belongs to {}", self.user.name())));
         }
-        if found.is_some_and(|account| account.locked) {
+        if account.is_some_and(|account| account.locked) {
             diff.add("login", Some("locked by a removal that failed"), Some("open"));
         }
         Ok(diff)
     }
 
     fn diff_groups(&self) -> Option<AttributeDiff> {
-        let (before, after) = (self.found_groups(), self.wanted.list_groups_after(self.found_groups()));
+        let (before, after) = (self.old_groups(), self.new_groups());
 
         // The primary group counts as a membership and is not added again.
-        let is_primary = |name: &String| self.found.as_ref().is_some_and(|account| account.entry.group == *name);
+        let is_primary = |name: &String| self.account.as_ref().is_some_and(|account| account.entry.group == *name);
         let mut names = before.iter().chain(&after).filter(|name| !is_primary(name));
         let differs = names.any(|name| before.contains(name) != after.contains(name));
 
-        let before = self.found.as_ref().map(|_| before.join(", "));
+        let before = self.account.as_ref().map(|_| before.join(", "));
         differs.then(|| AttributeDiff::new("groups", before.as_deref(), Some(&after.join(", "))))
     }
 
-    fn found_groups(&self) -> &[String] {
-        self.found.as_ref().map_or(&[], |account| &account.groups)
+    fn old_groups(&self) -> &[String] {
+        self.account.as_ref().map_or(&[], |account| &account.groups)
     }
 
-    /// The entries of the node's list for the `groups` that are not among the `others`.
-    fn list_memberships(&self, groups: &[String], others: &[String]) -> Vec<ResourceId> {
-        let groups = groups.iter().filter(|group| !others.contains(group));
+    fn new_groups(&self) -> Vec<String> {
+        self.wanted.list_groups_after(self.old_groups())
+    }
+
+    /// Returns the ids of the user's memberships in `groups`, leaving out the groups in `except`.
+    fn list_memberships(&self, groups: &[String], except: &[String]) -> Vec<ResourceId> {
+        let groups = groups.iter().filter(|group| !except.contains(group));
         groups.map(|group| to_membership_id(self.user.name(), group)).collect()
     }
 
-    /// An existing user gets only the attributes that differ, or all of them if the change is forced.
-    fn sets(&self, diff: &ResourceDiff, attribute: &str) -> bool {
-        self.found.is_none() || diff.attributes.is_empty() || diff.has(attribute)
+    /// True if the change sets this attribute: all attributes for a new user or a forced change, otherwise those in `diff`.
+    fn sets_attribute(&self, diff: &ResourceDiff, attribute: &str) -> bool {
+        self.account.is_none() || diff.attributes.is_empty() || diff.has(attribute)
     }
 
     fn list_arguments(&self, diff: &ResourceDiff, home: Option<HomeStep>, shell: ShellState) -> UserSet<'_> {
-        let (wanted, is_new) = (&self.wanted, self.found.is_none());
+        let (wanted, is_new) = (&self.wanted, self.account.is_none());
         let mut values = IndexMap::new();
         values.extend(wanted.uid.map(|uid| ("uid", uid.to_string())));
         values.extend(wanted.group.clone().map(|group| ("group", group)));
         values.extend(wanted.groups.as_ref().map(|groups| ("groups", groups.join(","))));
         values.extend(wanted.list_plain().iter().filter_map(|plain| Some((plain.name, plain.wanted?.to_owned()))));
         values.extend(wanted.limits.list_arguments());
-        values.retain(|name, _| self.sets(diff, name));
+        values.retain(|name, _| self.sets_attribute(diff, name));
 
-        let leaves_group = self.found_groups().iter().any(|group| wanted.not_groups.contains(group));
+        let leaves_group = diff.has("groups") && self.old_groups().iter().any(|name| wanted.not_groups.contains(name));
         let changes_home = !is_new && values.contains_key("home");
         UserSet {
             values,
             only_groups: wanted.has_exact_groups() && (is_new || diff.has("groups")),
-            not_groups: (leaves_group && diff.has("groups") && !wanted.has_exact_groups())
-                .then_some(&wanted.not_groups),
+            not_groups: (leaves_group && !wanted.has_exact_groups()).then_some(&wanted.not_groups),
             ssh_key: diff.has("ssh_key"),
             system: is_new && wanted.system,
             create_home: is_new.then(|| format_flag(wanted.creates_home())),
             keep_home: changes_home && !wanted.creates_home(),
-            make_home: !changes_home && home == Some(HomeStep::Made),
-            late_shell: shell == ShellState::Later && self.sets(diff, "shell"),
-            unlock: self.found.as_ref().is_some_and(|account| account.locked),
+            make_home: !changes_home && home == Some(HomeStep::Create),
+            late_shell: shell == ShellState::InstalledLater && self.sets_attribute(diff, "shell"),
+            unlock: self.account.as_ref().is_some_and(|account| account.locked),
         }
     }
 
@@ -225,7 +225,7 @@ impl UserComparison<'_> {
     /// The credentials that the account loses, apart from its password.
     fn list_lost_access(&self, account: &Account) -> Vec<Revocation> {
         let new_primary = self.wanted.group.as_ref().filter(|group| **group != account.entry.gid);
-        let mut kept_groups = self.wanted.list_groups_after(&account.groups);
+        let mut kept_groups = self.new_groups();
         kept_groups.push(new_primary.unwrap_or(&account.entry.group).clone());
 
         let lost_groups = account.groups.iter().filter(|group| !kept_groups.contains(group));
@@ -242,21 +242,21 @@ impl UserComparison<'_> {
     fn change_password(&self, force: bool) -> Result<Option<ResourceChange>, Problem> {
         let Some(hash) = &self.wanted.password else { return Ok(None) };
         let mut change = self.set_password(hash);
-        let UserState::Local(Account { password: found, .. }) = &self.fact.state else { return Ok(Some(change)) };
+        let UserState::Local(Account { password: old_digest, .. }) = &self.fact.state else { return Ok(Some(change)) };
 
-        if found == UNREADABLE {
+        if old_digest == UNREADABLE {
             return Err(unknown_state_problem(self.user, "/etc/shadow cannot be read"));
         }
-        if has_other_password(found, hash) {
+        if has_other_password(old_digest, hash) {
             change.revokes.push(Revocation::of_user("the old password", self.user.name()));
         }
-        Ok((force || *found != digest::sha256(hash.as_bytes())).then_some(change))
+        Ok((force || *old_digest != digest::sha256(hash.as_bytes())).then_some(change))
     }
 
     /// Repairs an account that an older suil created with `!` as its password, if sshd refuses its keys for that reason.
     /// An account that others created may be locked on purpose.
-    fn accept_keys(&self) -> Option<ResourceChange> {
-        let is_refused = self.wanted.password.is_none() && self.found.as_ref()?.keys_refused;
+    fn unlock_key_login(&self) -> Option<ResourceChange> {
+        let is_refused = self.wanted.password.is_none() && self.account.as_ref()?.keys_refused;
         (is_refused && NodeMemory::read(self.facts).managed.is_made(&self.user.id())).then(|| ResourceChange {
             title: format!("let {} log in with keys", self.user.name()),
             diff: ResourceDiff::of("login", Some("locked"), Some("with keys only")),
@@ -271,7 +271,7 @@ impl UserComparison<'_> {
         let after = format!("sha256 {:.12}", digest::sha256(hash.as_bytes()));
         ResourceChange {
             title: format!("set the password of {}", self.user.name()),
-            diff: ResourceDiff::of("password", self.found.as_ref().map(|_| "another one"), Some(&after)),
+            diff: ResourceDiff::of("password", self.account.as_ref().map(|_| "another one"), Some(&after)),
             action: OperationAction::script("user_password \"$1\"\n")
                 .with_upload(FileContent::Bytes(line.into_bytes().into()), None),
             ..ResourceChange::default()
@@ -286,13 +286,14 @@ impl UserComparison<'_> {
             diff.add("home", Some(&account.entry.home), None);
         }
 
-        let list = &NodeMemory::read(self.facts).managed;
-        let is_own = |id: &&ResourceId| {
+        // The node's records of the user's keys and memberships are removed with the user.
+        let managed = &NodeMemory::read(self.facts).managed;
+        let belongs_to_user = |id: &&ResourceId| {
             [authorized_key::KIND.name, MEMBERSHIP, group::MEMBER].contains(&id.kind())
                 && find_key_user(id.name()) == name
         };
         Ok(ResourceChange {
-            removed_parts: list.iter().map(|(id, _)| id).filter(is_own).cloned().collect(),
+            removed_parts: managed.iter().map(|(id, _)| id).filter(belongs_to_user).cloned().collect(),
             verb: OperationVerb::Remove,
             title: format!("remove user {name}"),
             diff,
@@ -304,13 +305,14 @@ impl UserComparison<'_> {
     }
 }
 
+/// The id under which the node records that suil has added `user` to `group`.
 pub fn to_membership_id(user: &str, group: &str) -> ResourceId {
     ResourceId::new(MEMBERSHIP, &format!("{user}: {group}"))
 }
 
-/// True if the account has a password, and `hash` is another one. The node only reports a digest of its hash.
-fn has_other_password(found: &str, hash: &str) -> bool {
+/// True if the account has a usable password other than `hash`. The node reports only the sha256 of its current hash.
+fn has_other_password(old_digest: &str, hash: &str) -> bool {
     let locked = format!("!{hash}");
     let same_or_none = ["", "!", "!!", "*", "!*", hash, &locked];
-    found != "none" && same_or_none.iter().all(|other| digest::sha256(other.as_bytes()) != found)
+    old_digest != "none" && same_or_none.iter().all(|other| digest::sha256(other.as_bytes()) != old_digest)
 }

@@ -1,4 +1,4 @@
-//! What a node says about a user.
+//! What a node reports about a user, from `/etc/passwd`, `/etc/shadow` and the home folder.
 
 use crate::resource::shared::{Choice, Fields};
 
@@ -17,7 +17,7 @@ pub struct UserFact {
 pub enum UserState {
     #[field(state = "absent")]
     Absent {
-        /// The uid of the owner of a home that an earlier account has left.
+        /// If an earlier account has left its home folder behind: the uid of the folder's owner.
         old_home: String,
     },
     #[field(state = "present", source = "files")]
@@ -47,21 +47,23 @@ pub struct Account {
     #[field(flatten)]
     pub entry: PasswdEntry,
     pub groups: Vec<String>,
-    /// The sha256 of its hash, `none` or [`UNREADABLE`].
+    /// The sha256 of the password hash, `none` or [`UNREADABLE`].
     pub password: String,
+    /// Whether the current home folder exists.
     pub home_folder: Option<bool>,
-    /// What is at the path of another wanted home: `missing`, `other`, `home of NAME`, or the uid of a folder's owner.
+    /// If `home` changes, what is at the new path: `missing`, `other`, `home of NAME`, or the uid of a folder's owner.
     pub new_home: String,
-    /// True if a removal that failed has locked it.
+    /// True if a failed removal has left the account locked.
     pub locked: bool,
-    /// In days, empty or [`UNREADABLE`].
+    /// In days since 1970; empty if there is no limit, or [`UNREADABLE`].
     pub expires: String,
     pub password_days: String,
-    pub ssh_key: OwnKey,
+    pub ssh_key: GeneratedKey,
     /// True if sshd refuses its keys because its password is `!`.
     pub keys_refused: bool,
 }
 
+/// What the node has at the path of a login shell.
 #[derive(Clone, Copy, PartialEq, Eq, Choice)]
 pub enum ShellFile {
     Program,
@@ -69,8 +71,9 @@ pub enum ShellFile {
     Other,
 }
 
+/// Whether the key that `create_ssh_key` generates exists.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Choice)]
-pub enum OwnKey {
+pub enum GeneratedKey {
     #[default]
     No,
     Yes,
@@ -78,10 +81,6 @@ pub enum OwnKey {
 }
 
 impl UserFact {
-    pub fn is_in_directory(&self) -> bool {
-        matches!(self.state, UserState::Directory { .. })
-    }
-
     /// `None` if the user does not exist.
     pub fn to_account(&self) -> Option<Account> {
         match &self.state {
@@ -94,40 +93,23 @@ impl UserFact {
     }
 }
 
-/// The names after `groups=` in a line of `id`. They may contain spaces, commas and backslashes, so only a closing
-/// bracket before the next number ends a name.
+/// Returns the group names in the output of `id`, such as `… groups=4(adm),513(domain users),600`.
 fn parse_id_groups(line: &str) -> Vec<String> {
-    let Some((_, mut rest)) = line.trim_end().split_once(" groups=") else { return Vec::new() };
-    let mut names = Vec::new();
-    loop {
-        let digits = rest.bytes().take_while(u8::is_ascii_digit).count();
-        let (number, after) = rest.split_at(digits);
-        let Some(open) = after.strip_prefix('(') else {
-            // A group without a name.
-            if !number.is_empty() {
-                names.push(number.to_owned());
-            }
-            match after.strip_prefix(',') {
-                Some(next) if !number.is_empty() => rest = next,
-                _ => return names,
-            }
-            continue;
-        };
-        let end = open
-            .match_indices("),")
-            .map(|(at, _)| at)
-            .find(|at| open.get(at + 2..).is_some_and(|next| next.starts_with(|c: char| c.is_ascii_digit())));
-        match end {
-            Some(at) => {
-                names.push(open.get(..at).unwrap_or_default().to_owned());
-                rest = open.get(at + 2..).unwrap_or_default();
-            }
-            None => {
-                names.push(open.trim_end_matches(')').to_owned());
-                return names;
-            }
+    let Some((_, groups)) = line.trim_end().split_once(" groups=") else { return Vec::new() };
+
+    // A name may contain commas, so it ends only at a closing bracket that is followed by the next number.
+    let mut entries: Vec<String> = Vec::new();
+    for piece in groups.split_terminator(',') {
+        let is_complete = |entry: &str| entry.ends_with(')') && piece.starts_with(|c: char| c.is_ascii_digit());
+        match entries.last_mut() {
+            Some(entry) if entry.contains('(') && !is_complete(entry) => *entry += &format!(",{piece}"),
+            _ => entries.push(piece.to_owned()),
         }
     }
+
+    // A group without a name has only its number.
+    let names = entries.iter().map(|entry| entry.strip_suffix(')').unwrap_or(entry));
+    names.map(|entry| entry.split_once('(').map_or(entry, |(_, name)| name).to_owned()).collect()
 }
 
 #[cfg(test)]
@@ -149,9 +131,7 @@ mod tests {
     #[test]
     fn a_missing_list_of_groups_and_numbers_without_a_name_are_no_trouble() {
         assert!(parse_id_groups("uid=0(root) gid=0(root)").is_empty());
-        assert_eq!(
-            parse_id_groups("uid=1 gid=2 groups=3,4(four),5"),
-            ["3", "4(four)", "5"].map(|s| s.replace("4(four)", "four"))
-        );
+        assert_eq!(parse_id_groups("uid=1 gid=2 groups=3,4(four),5"), ["3", "four", "5"]);
+        assert_eq!(parse_id_groups("uid=1 gid=2 groups=3(a,1),4(b),c),5(d (e))"), ["a,1", "b),c", "d (e)"]);
     }
 }

@@ -1,6 +1,7 @@
 //! Checks what a user needs to log in: a home folder and a login shell.
 
 use super::user_fact::{Account, PasswdEntry, ShellFile};
+use crate::resource::services::wanted_states::find_wanted_states;
 use crate::resource::shared::{AttributeDiff, Effect, Obstacle, PlannedEffects, Resource, ResourceDiff};
 use suil_base::core::Problem;
 
@@ -8,38 +9,37 @@ use suil_base::core::Problem;
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum HomeStep {
     /// The folder is moved to the new path with its content.
-    Moves,
+    Move,
     /// The folder at the new path exists. The SSH keys of the old one are copied to it.
-    Adopts,
+    Adopt,
     /// A new folder is created.
-    Made,
+    Create,
 }
 
-/// The step that an existing user's home needs in addition to the change of the account. Without `new_home`, its path stays.
-///
-/// # Errors
-/// The user could not log in with the new home.
+/// Decides what happens to the home folder of an existing user. `new_home` is the attribute `home`, if it is set.
+/// A new home with which the user could not log in is refused.
 pub fn plan_home(user: &dyn Resource, new_home: Option<&str>, account: &Account) -> Result<Option<HomeStep>, Problem> {
     let PasswdEntry { uid, home: old_home, .. } = &account.entry;
 
-    // The homes of system users are folders of services, which are never moved.
-    if !uid.parse().is_ok_and(|uid: u32| (1000..65_534).contains(&uid)) {
+    // The home of a system account belongs to a service, and is never moved. 65534 is `nobody`.
+    let is_person = uid.parse().is_ok_and(|uid: u32| (1000..65_534).contains(&uid));
+    if !is_person {
         return Ok(None);
     }
     let Some(home) = new_home.filter(|home| home != old_home) else {
         let is_lost = account.home_folder == Some(false) && !["", "/nonexistent", "/dev/null"].contains(&&**old_home);
-        return Ok(is_lost.then_some(HomeStep::Made));
+        return Ok(is_lost.then_some(HomeStep::Create));
     };
 
     let refuse = |what: &str| user.problem(&format!("the new home `{home}` {what}")).note("nothing was changed");
     match account.new_home.as_str() {
-        "missing" if account.home_folder == Some(true) => Ok(Some(HomeStep::Moves)),
-        "missing" => Ok(Some(HomeStep::Made)),
+        "missing" if account.home_folder == Some(true) => Ok(Some(HomeStep::Move)),
+        "missing" => Ok(Some(HomeStep::Create)),
         "" => Ok(None),
         "other" => Err(refuse("is not a folder").help("use another path, or move it away on the node")),
         taken if taken.starts_with("home of ") => Err(refuse(&format!("is the {taken}"))
             .help("use another path: the SSH keys there also give access to the other account")),
-        owner if owner == "0" || owner == uid => Ok(Some(HomeStep::Adopts)),
+        owner if owner == "0" || owner == uid => Ok(Some(HomeStep::Adopt)),
         owner => Err(refuse(&format!("belongs to the user with uid {owner}"))
             .help(format!("try `chown -R {} {home}` on the node, or use another path", user.name()))),
     }
@@ -49,25 +49,26 @@ impl HomeStep {
     /// The line of the plan for this step.
     pub fn describe(self, before: &str, home: &str) -> AttributeDiff {
         let (before, after) = match self {
-            HomeStep::Moves => (Some(before.to_owned()), format!("moved to {home} with its content")),
-            HomeStep::Adopts => (None, format!("{home} exists, and gets the SSH keys of {before}")),
-            HomeStep::Made => (None, format!("{home} is made")),
+            HomeStep::Move => (Some(before.to_owned()), format!("moved to {home} with its content")),
+            HomeStep::Adopt => (None, format!("{home} exists, and gets the SSH keys of {before}")),
+            HomeStep::Create => (None, format!("{home} is made")),
         };
         AttributeDiff { name: "home folder".to_owned(), before, after: Some(after) }
     }
 }
 
-/// usermod refuses a new home or number while the user has processes.
-pub fn ask_for_services(account: &ResourceDiff, uid: &str, effects: &PlannedEffects) -> Option<Obstacle> {
+/// usermod refuses a new home or uid while the user has processes. Returns a check on the node that names the services
+/// which run as the user, apart from services that the plan stops earlier.
+pub fn build_process_check(diff: &ResourceDiff, uid: &str, effects: &PlannedEffects) -> Option<Obstacle> {
     if effects.follows_command {
         return None;
     }
-    let changed = account.attributes.iter().find(|attribute| ["home", "uid"].contains(&attribute.name.as_str()))?;
+    let changed = diff.attributes.iter().find(|attribute| ["home", "uid"].contains(&attribute.name.as_str()))?;
 
     let stopped = effects
         .settled
         .iter()
-        .filter(|resource| !resource.is_wanted() || resource.wanted().get("running") == Some(&false.into()));
+        .filter(|resource| !resource.is_wanted() || find_wanted_states(&***resource).running == Some(false));
     let stopped = Vec::from_iter(stopped.flat_map(|resource| resource.id().footprint().units));
     let call = ["print_services_of_user", uid].into_iter().chain(stopped.iter().map(String::as_str));
 
@@ -80,39 +81,34 @@ pub fn refuses_logins(shell: &str) -> bool {
     shell.ends_with("/nologin") || shell.ends_with("/false")
 }
 
-/// When the login shell can be checked.
+/// When the node gets the login shell.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ShellState {
     Present,
     /// An earlier operation may install it, so the node checks again before it changes the account.
-    Awaited,
+    InstalledEarlier,
     /// A later operation installs a package with its name.
-    Later,
+    InstalledLater,
 }
 
-/// Checks that the node has the login shell of a user. sshd refuses a user whose shell is missing.
-///
-/// # Errors
-/// The node does not have it, and nothing in the plan installs it.
+/// Checks that the node has the login shell, or that the plan installs it. sshd refuses a user whose shell is missing.
 pub fn check_login_shell(
     resource: &dyn Resource,
-    shell: &str,
+    shell: Option<&str>,
     file: Option<ShellFile>,
     effects: &PlannedEffects,
 ) -> Result<ShellState, Problem> {
+    let Some(shell) = shell else { return Ok(ShellState::Present) };
     if matches!(file, None | Some(ShellFile::Program)) || refuses_logins(shell) {
         return Ok(ShellState::Present);
     }
     if effects.any_package() || effects.has(&Effect::Path(shell.to_owned())) {
-        return Ok(ShellState::Awaited);
+        return Ok(ShellState::InstalledEarlier);
     }
     let package = shell.rsplit('/').next().unwrap_or(shell);
-    let brings_shell = |coming: &Effect| match coming {
-        Effect::Package(name) => name.contains(package) || package.contains(name.as_str()),
-        _ => false,
-    };
-    if effects.coming.iter().any(brings_shell) {
-        return Ok(ShellState::Later);
+    let is_similar = |name: &str| name.contains(package) || package.contains(name);
+    if effects.coming.iter().any(|effect| matches!(effect, Effect::Package(name) if is_similar(name))) {
+        return Ok(ShellState::InstalledLater);
     }
 
     let problem = match file {
@@ -138,10 +134,10 @@ mod tests {
         let state = |package: &str, shell: &str| {
             let coming = [Effect::Package(package.to_owned())].into();
             let effects = PlannedEffects { coming, ..PlannedEffects::default() };
-            check_login_shell(&*user, shell, Some(ShellFile::Missing), &effects).ok()
+            check_login_shell(&*user, Some(shell), Some(ShellFile::Missing), &effects).ok()
         };
-        assert_eq!(state("zsh", "/usr/bin/zsh"), Some(ShellState::Later));
-        assert_eq!(state("git", "/usr/bin/git-shell"), Some(ShellState::Later));
+        assert_eq!(state("zsh", "/usr/bin/zsh"), Some(ShellState::InstalledLater));
+        assert_eq!(state("git", "/usr/bin/git-shell"), Some(ShellState::InstalledLater));
         assert_eq!(state("nginx", "/usr/bin/zsh"), None);
         assert_eq!(state("nginx", "/usr/sbin/nologin"), Some(ShellState::Present));
     }

@@ -1,4 +1,6 @@
-//! `command`: a shell command that runs if a guard says that it is needed, or if another resource changed.
+//! `command`: a shell command that runs if its guards say that it is needed, or if another resource changed.
+//!
+//! The guards are the attributes `creates`, `unless` and `only_if`. They are checked for the plan, and again before the command runs.
 
 use super::command_settings::{CommandSettings, ScriptGuard};
 use super::script_failures::{find_interpreter, prepare_script};
@@ -21,7 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::ByChange("the command has no `undo`"),
-    // It leaves nothing that suil knows.
+    // suil does not know what a command leaves on the node.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -59,7 +61,7 @@ struct CommandAttributes {
 struct CommandResource {
     common: CommonAttributes,
     attributes: CommandAttributes,
-    /// Set for `creates` in a command of the user. Stock modules create that path last.
+    /// Set if a command outside the stock modules has `creates`. Stock modules need no note: they create that path last.
     start_note: Option<StartNote>,
 }
 
@@ -102,9 +104,18 @@ impl CommandAttributes {
         self.creates.is_some() || self.list_tests().next().is_some()
     }
 
-    fn list_tests(&self) -> impl Iterator<Item = &String> {
-        self.unless.iter().chain(&self.only_if)
+    fn list_tests(&self) -> impl Iterator<Item = GuardTest<'_>> {
+        let unless = self.unless.iter().map(|code| GuardTest { attribute: "unless", code, must_pass: false });
+        unless.chain(self.only_if.iter().map(|code| GuardTest { attribute: "only_if", code, must_pass: true }))
     }
+}
+
+/// The shell command of `unless` or `only_if`.
+struct GuardTest<'a> {
+    attribute: &'static str,
+    code: &'a str,
+    /// True if the command runs when the test succeeds, and false if it runs when the test fails.
+    must_pass: bool,
 }
 
 /// True for `~` and `~anna`, which need no quotes in a shell.
@@ -123,15 +134,15 @@ fn shorten_test(test: &str) -> String {
 /// The result of the guards.
 enum GuardVerdict {
     Run,
-    Done,
+    Skip,
     /// The result is not known yet: the operation runs the guard itself.
-    Later,
+    Unknown,
 }
 
 impl_declared!(CommandResource, KIND.name);
 
 impl Resource for CommandResource {
-    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, is_done: bool) -> Option<DriftAdvice> {
+    fn explain_drift(&self, _remaining: &ResourceChange, _node: &str, is_done: bool) -> Option<DriftAdvice> {
         let note = match &self.attributes.creates {
             _ if !is_done => "the command was not needed when the plan was made, but it is needed now".to_owned(),
             Some(path) => format!("the command ran, but {path} is still missing"),
@@ -156,17 +167,17 @@ impl Resource for CommandResource {
         })
     }
 
-    /// A command that creates the folder itself prepares its mount.
+    /// A command whose `creates` is the folder itself prepares the mount point, so it does not need the mount.
     fn uses_path(&self, folder: &str) -> bool {
         let created = self.attributes.creates.as_deref().filter(|created| *created != folder);
         created.into_iter().chain([self.name()]).any(|used| path::is_below(used, folder))
     }
 
     fn requests(&self) -> Vec<FactRequest> {
-        let tests = self.attributes.list_tests().map(|test| self.test(test));
+        let tests = self.attributes.list_tests().map(|test| self.request_test(test.code));
         let paths = self.attributes.creates.iter().map(|path| path::request_path(path, ContentDetail::Nothing));
         let account = self.attributes.settings.user.iter().map(|user| request_account(user));
-        tests.chain(paths).chain(account).chain(self.start_note.iter().map(StartNote::request)).collect()
+        tests.chain(paths).chain(account).chain(self.start_note.iter().map(|note| note.request.clone())).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -191,10 +202,10 @@ impl Resource for CommandResource {
             return Ok(Vec::new());
         }
 
-        // A resource that it needs and that changes first may change the result of a test.
+        // If a resource in `needs` changes first, the tests may give another result afterwards.
         let has_test = self.attributes.list_tests().next().is_some();
         let verdict = if has_test && self.common.needs.iter().any(|need| effects.changed.contains(need)) {
-            GuardVerdict::Later
+            GuardVerdict::Unknown
         } else {
             self.check_guards(facts, effects).map_err(|reason| path::unknown_state_problem(self, &reason))?
         };
@@ -215,10 +226,9 @@ impl Resource for CommandResource {
                 }
             });
         }
-        for (test, status) in [(&self.attributes.unless, "0"), (&self.attributes.only_if, "1")] {
-            if let Some(test) = test {
-                facts.put(&self.test(test), &TestFact { status: status.to_owned(), ..TestFact::default() });
-            }
+        for test in self.attributes.list_tests() {
+            let status = if test.must_pass { "1" } else { "0" }.to_owned();
+            facts.put(&self.request_test(test.code), &TestFact { status, ..TestFact::default() });
         }
     }
 
@@ -239,16 +249,16 @@ impl TriggerRules for CommandResource {
         }
         // The resource that triggers it changes earlier in the plan and may change the result of the guards, so the
         // operation runs them itself.
-        self.change(if self.attributes.has_guard() { GuardVerdict::Later } else { GuardVerdict::Run })
+        self.change(if self.attributes.has_guard() { GuardVerdict::Unknown } else { GuardVerdict::Run })
     }
 }
 
 impl CommandResource {
-    fn test(&self, test: &str) -> FactRequest {
+    fn request_test(&self, test: &str) -> FactRequest {
         TestFact::request(&self.build_test(test))
     }
 
-    /// The command in its folder and its environment.
+    /// Puts the lines that set the environment and the working directory before `command`.
     fn add_surroundings(&self, command: &str) -> String {
         let command = match &self.attributes.cwd {
             Some(home) if is_home(home) => format!("cd {home} 2>/dev/null || cd 2>/dev/null || cd /\n{command}"),
@@ -258,7 +268,7 @@ impl CommandResource {
         self.attributes.settings.add_environment(&command)
     }
 
-    /// A guard or an undo, run as the user of the command.
+    /// Returns the script for a test or an undo, with the user, the environment and the directory of the command.
     fn build_test(&self, test: &str) -> String {
         self.attributes.settings.run_as_user(self.add_surroundings(test))
     }
@@ -267,25 +277,25 @@ impl CommandResource {
         if let Some(creates) = &self.attributes.creates {
             let found = facts.read::<PathState>(&path::request_path(creates, ContentDetail::Nothing))?;
             if found.kind != PathType::Missing && !self.is_unfinished(facts) {
-                return Ok(GuardVerdict::Done);
+                return Ok(GuardVerdict::Skip);
             }
         }
 
         let mut verdict = GuardVerdict::Run;
-        for (test, is_done_if_passed) in [(&self.attributes.unless, true), (&self.attributes.only_if, false)] {
-            let Some(test) = test else { continue };
-            let fact: TestFact = facts.read(&self.test(test))?;
+        for test in self.attributes.list_tests() {
+            let fact: TestFact = facts.read(&self.request_test(test.code))?;
             if fact.unsure && effects.changed.is_empty() {
+                // A shell exits with 126 or 127 if it cannot start a program.
                 let what =
                     if matches!(fact.status.as_str(), "126" | "127") { "cannot be run" } else { "gave no answer" };
-                return Err(format!("`{}` {what}: {}", shorten_test(test), fact.said.trim()));
+                return Err(format!("`{}` {what}: {}", shorten_test(test.code), fact.said.trim()));
             }
 
             if fact.unsure {
                 // A program or a server that the guard needs is missing, and an earlier operation may install it.
-                verdict = GuardVerdict::Later;
-            } else if fact.has_passed() == is_done_if_passed {
-                return Ok(GuardVerdict::Done);
+                verdict = GuardVerdict::Unknown;
+            } else if fact.has_passed() != test.must_pass {
+                return Ok(GuardVerdict::Skip);
             }
         }
         Ok(verdict)
@@ -305,6 +315,7 @@ impl CommandResource {
         }
     }
 
+    /// Returns the version of the script that also notices failures in pipes, and reports the line that failed.
     fn build_checked_script(&self) -> String {
         let code = prepare_script(&self.attributes.run);
         let user = self.attributes.settings.user.as_deref();
@@ -313,16 +324,16 @@ impl CommandResource {
             .is_none()
             .then(|| build_numbered_script(&self.add_surroundings(""), &code, user));
         let script = numbered.flatten().unwrap_or_else(|| self.build_run(&code));
-        self.start_note.as_ref().map_or(script.clone(), |note| note.surround(&script))
+        self.start_note.as_ref().map(|note| note.surround(&script)).unwrap_or(script)
     }
 
     fn describe_guards(&self) -> String {
-        let guards = [
-            self.attributes.creates.as_ref().map(|path| format!("`{path}` is missing")),
-            self.attributes.unless.as_ref().map(|test| format!("`{}` fails", shorten_test(test))),
-            self.attributes.only_if.as_ref().map(|test| format!("`{}` succeeds", shorten_test(test))),
-        ];
-        format!("it runs only if {}", guards.into_iter().flatten().collect::<Vec<_>>().join(" and "))
+        let mut conditions = Vec::from_iter(self.attributes.creates.iter().map(|path| format!("`{path}` is missing")));
+        for test in self.attributes.list_tests() {
+            let result = if test.must_pass { "succeeds" } else { "fails" };
+            conditions.push(format!("`{}` {result}", shorten_test(test.code)));
+        }
+        format!("it runs only if {}", conditions.join(" and "))
     }
 
     /// The guards to run again right before `run`. Their results may have changed since the plan was made.
@@ -334,25 +345,23 @@ impl CommandResource {
             let is_needed = format!("[ ! -e {} ]{}", shell::quote(creates), is_unfinished.unwrap_or_default());
             questions.push_str(&format!("{is_needed} || no_longer_needed {why}\n"));
         }
-        for (word, test) in [("unless", &self.attributes.unless), ("only_if", &self.attributes.only_if)] {
-            let Some(test) = test else { continue };
-            let (short, test) = (shell::quote(&shorten_test(test)), shell::quote(&self.build_test(test)));
-            questions.push_str(&format!("ask_again {word} {short} {test}\n"));
+        for GuardTest { attribute, code, .. } in self.attributes.list_tests() {
+            let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.build_test(code)));
+            questions.push_str(&format!("ask_again {attribute} {title} {test}\n"));
         }
         (!questions.is_empty()).then_some(CommandGuard { questions, run: Some(run) })
     }
 
-    /// The guards as the start of the command's own script.
+    /// Returns lines for the start of the script, which end it early if the command is not needed.
     fn format_guards(&self) -> String {
         let mut script = String::new();
         if let Some(creates) = &self.attributes.creates {
             script += &format!("[ ! -e {} ] || exit 0\n", shell::quote(creates));
         }
-        if let Some(test) = &self.attributes.unless {
-            script += &format!("if (\nset +eu\n{}\n) >/dev/null 2>&1; then exit 0; fi\n", self.build_test(test));
-        }
-        if let Some(test) = &self.attributes.only_if {
-            script += &format!("(\nset +eu\n{}\n) >/dev/null 2>&1 || exit 0\n", self.build_test(test));
+        for test in self.attributes.list_tests() {
+            let run = format!("(\nset +eu\n{}\n) >/dev/null 2>&1", self.build_test(test.code));
+            script +=
+                &if test.must_pass { format!("{run} || exit 0\n") } else { format!("if {run}; then exit 0; fi\n") };
         }
         script
     }
@@ -360,9 +369,9 @@ impl CommandResource {
     fn change(&self, verdict: GuardVerdict) -> Option<ResourceChange> {
         let run = self.build_run(&self.attributes.run);
         let (script, judged_then) = match verdict {
-            GuardVerdict::Done => return None,
+            GuardVerdict::Skip => return None,
             GuardVerdict::Run => (run.clone(), None),
-            GuardVerdict::Later => (self.format_guards() + &run, Some(ChangeNote::Guards(self.describe_guards()))),
+            GuardVerdict::Unknown => (self.format_guards() + &run, Some(ChangeNote::Guards(self.describe_guards()))),
         };
 
         let surround = |code: &str| self.build_test(&format!("set -e\n{code}"));

@@ -8,7 +8,7 @@ use suil_base::core::shell;
 pub struct CommandEnvironment(Vec<(String, String)>);
 
 impl CommandEnvironment {
-    /// The lines of sh that set it.
+    /// Returns one `export` line for each variable.
     pub fn format_exports(&self) -> String {
         self.0.iter().map(|(name, value)| format!("export {name}={}\n", quote_value(name, value))).collect()
     }
@@ -80,11 +80,9 @@ fn read_variable(given: &GivenAttribute<'_>, name: &str, value: &PlainValue) -> 
 fn quote_value(name: &str, value: &str) -> String {
     let parts = Vec::from_iter(value.split(':'));
     let is_own_name = |part: &&str| **part == format!("${name}") || **part == format!("${{{name}}}");
-    let Some(at) = parts.iter().position(is_own_name).filter(|_| parts.len() > 1) else {
-        return shell::quote(value).to_string();
-    };
+    let Some(at) = parts.iter().position(is_own_name).filter(|_| parts.len() > 1) else { return shell::quote(value) };
 
-    // An empty item would mean the current folder.
+    // If the variable is unset, its colon is left out too: an empty item in `PATH` would mean the current folder.
     let [before, after] = [parts.get(..at), parts.get(at + 1..)].map(|parts| parts.unwrap_or_default().join(":"));
     match (before.is_empty(), after.is_empty()) {
         (true, _) => format!("\"${{{name}:+${name}:}}\"{}", shell::quote(&after)),

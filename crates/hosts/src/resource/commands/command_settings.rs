@@ -65,7 +65,7 @@ pub fn read_timeout(given: &GivenAttribute<'_>) -> Result<Duration, Problem> {
 }
 
 impl CommandSettings {
-    /// The script in the environment of the settings. It still has to run as their user.
+    /// Puts the `export` lines of the environment before `script`.
     pub fn add_environment(&self, script: &str) -> String {
         self.environment.format_exports() + script
     }
@@ -78,7 +78,7 @@ impl CommandSettings {
         }
     }
 
-    /// The settings in a plan. The values of the environment are never shown.
+    /// Returns the settings as a plan shows them, without the values of the environment.
     pub fn attributes(&self) -> Vec<AttributeDiff> {
         let mut diff = ResourceDiff::default();
         if let Some(user) = &self.user {
@@ -94,7 +94,7 @@ impl CommandSettings {
     }
 }
 
-/// The access guard around a script of the user, and its way back.
+/// The attributes that protect against a harmful script: a login test after it, and a command that undoes it.
 #[derive(Debug, Attributes)]
 pub struct ScriptGuard {
     /// `yes` tests a new login afterwards, and runs `undo` as root if the login fails.
@@ -110,10 +110,10 @@ impl ScriptGuard {
         self.undo.as_deref().map(str::trim) == Some("again")
     }
 
-    /// The undo of the script `run`. `surround` gives its code the folder, the environment and the user of the script.
+    /// Builds the undo of the script `run`. `surround` adds the script's directory, environment and user to the undo code.
     ///
-    /// If the script makes a program read files, so does its undo, and runs after they are restored. A guarded undo runs as
-    /// root, and goes on after a failure.
+    /// `reads_files` is true for a script such as a reload: its undo must run after the files have been restored. With
+    /// `guards_access`, the undo runs as root and continues after a failure.
     pub fn build_undo(&self, run: &str, reads_files: bool, surround: impl Fn(&str) -> String) -> Undo {
         let turn = if reads_files { ScriptTurn::Late } else { ScriptTurn::Early };
         let script = match self.undo.as_deref().map(str::trim) {

@@ -3,7 +3,8 @@
 use crate::resource::shared::ResourceAttributes;
 use suil_base::core::Problem;
 
-/// Refuses more than one of them. Each item is the name of an attribute if that is given.
+/// Refuses a resource that sets more than one of some attributes. `given` has the name of each attribute that is set,
+/// and `None` for the others.
 pub fn check_exclusive(from: &ResourceAttributes<'_>, given: &[Option<&str>]) -> Result<(), Problem> {
     let mut names = given.iter().flatten();
     let (Some(first), Some(second)) = (names.next(), names.next()) else { return Ok(()) };

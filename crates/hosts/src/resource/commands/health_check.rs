@@ -1,4 +1,5 @@
-//! `health_check`: something that must work after a run. It is never an operation.
+//! `health_check`: something that must work after a run, such as a port or a URL. It changes nothing on the node;
+//! `plan/health/` runs the checks.
 
 use super::exclusive_attributes::check_exclusive;
 use crate::impl_declared;
@@ -49,7 +50,7 @@ struct HealthCheckAttributes {
     automatic: bool,
 }
 
-/// The question that a health check asks.
+/// What a health check tests.
 #[derive(Clone, Debug)]
 pub enum HealthProbe {
     One(Probe),
@@ -96,7 +97,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 }
 
 impl HealthProbe {
-    /// The line of sh that prints its answers under this number; see `collector/commands/health.sh`.
+    /// Returns the shell line that runs the check and prints its results under `number`; see `collector/commands/health.sh`.
     pub fn to_script(&self, number: usize) -> String {
         let (function, argument) = match self {
             HealthProbe::Urls(script) => ("health_urls", script.clone()),
@@ -107,7 +108,7 @@ impl HealthProbe {
         format!("{function} {number} {}\n", shell::quote(&argument))
     }
 
-    /// The port of the node itself that it connects to, if that is known.
+    /// Returns the port on localhost that the check connects to, if that can be seen from its attributes.
     pub fn find_local_port(&self) -> Option<u16> {
         let text = match self {
             HealthProbe::One(Probe::Port(port)) => return u16::try_from(*port).ok(),
@@ -129,7 +130,7 @@ impl HealthProbe {
         text.split(|c: char| !c.is_alphanumeric() && !"-_./".contains(c)).any(|word| word == name)
     }
 
-    /// The only status that is good, if the check names one.
+    /// The HTTP status that the check requires, if it sets `status`.
     pub fn wanted_status(&self) -> Option<i64> {
         match self {
             HealthProbe::One(Probe::Url { status, .. }) => *status,
@@ -160,7 +161,7 @@ impl Resource for HealthCheckResource {
     fn simulate(&self, _facts: &mut Facts) {}
 }
 
-/// For a health check: its question to the node.
+/// `None` for a resource of another kind.
 pub fn find_health_settings(resource: &dyn Resource) -> Option<&HealthSettings> {
     Some(&resource.downcast::<HealthCheckResource>()?.settings)
 }

@@ -18,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::ByChange("its `repair` has no `undo`"),
-    // It leaves nothing that suil knows.
+    // suil does not know what a repair leaves on the node.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -71,8 +71,8 @@ impl InForceFact {
     }
 }
 
-/// The number of differences that a message names.
-const NAMED: usize = 20;
+/// The largest number of differences that a message lists.
+const MOST_NAMED: usize = 20;
 
 #[derive(Debug)]
 struct InForceResource {
@@ -83,7 +83,7 @@ struct InForceResource {
 /// A value that the program does not use.
 struct ValueDifference {
     attribute: AttributeDiff,
-    /// The place of the setting that wins. `None`: the program has only left its files, or has not read them.
+    /// Where the overriding setting is, such as a file and line. `None` if the program has just not applied its files.
     source: Option<String>,
     /// True if the wanted value contains a secret.
     is_secret: bool,
@@ -132,11 +132,13 @@ impl Resource for InForceResource {
         self.list_values().map(|(name, value)| (format!("value of {name}"), PlainValue::from(value))).collect()
     }
 
-    /// Only a repair is an operation. After a change of what it needs, the facts of the plan say nothing.
+    /// Plans the `repair`, if it can help. If a resource in `needs` changes first, the facts are outdated and nothing is planned.
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let is_outdated = self.common.needs.iter().any(|need| effects.changed.contains(need));
+        if self.common.needs.iter().any(|need| effects.changed.contains(need)) {
+            return Ok(Vec::new());
+        }
         let differences = self.list_differences(facts).unwrap_or_default();
-        let Some(repair) = self.find_repair(&differences).filter(|_| !is_outdated) else { return Ok(Vec::new()) };
+        let Some(repair) = self.find_repair(&differences) else { return Ok(Vec::new()) };
 
         let guard = ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
         let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
@@ -153,8 +155,8 @@ impl Resource for InForceResource {
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let InForceAttributes { warning, blocks, consent, .. } = &self.attributes;
-        let found = match self.list_differences(facts) {
-            Ok(found) => found,
+        let differences = match self.list_differences(facts) {
+            Ok(differences) => differences,
             Err(reason) => {
                 let kind = if warning.is_some() { ProblemKind::Warning } else { ProblemKind::Failed };
                 let subjects = ProblemSubject::read_program_output(&reason);
@@ -163,17 +165,18 @@ impl Resource for InForceResource {
                 return Some(LastingDifference { problem: add_place(self, problem), ..LastingDifference::default() });
             }
         };
-        if found.is_empty() || warning.is_some() || self.find_repair(&found).is_some() {
+        if differences.is_empty() || warning.is_some() || self.find_repair(&differences).is_some() {
             return None;
         }
 
-        // A question has no failed check, so its name says what would happen.
+        // With `consent`, nothing has failed: the name of the resource says what the user is asked to accept.
         let what =
             if consent.is_some() { self.name().to_owned() } else { format!("the check `{}` failed", self.name()) };
-        let problem = Problem::new(what).about(found.iter().take(NAMED).flat_map(ValueDifference::list_settings));
+        let named = differences.iter().take(MOST_NAMED);
+        let problem = Problem::new(what).about(named.clone().flat_map(ValueDifference::list_settings));
         Some(LastingDifference {
-            problem: add_place(self, self.explain(problem, &found)),
-            subjects: found.iter().take(NAMED).flat_map(ValueDifference::list_subjects).collect(),
+            problem: add_place(self, self.explain(problem, &differences)),
+            subjects: named.flat_map(ValueDifference::list_subjects).collect(),
             blocks: blocks.clone().unwrap_or_default(),
             consent: consent.clone(),
             excused_by: Vec::new(),
@@ -182,7 +185,7 @@ impl Resource for InForceResource {
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let warning = self.attributes.warning.as_ref()?;
-        let differences = self.list_differences(facts).ok().filter(|found| !found.is_empty())?;
+        let differences = self.list_differences(facts).ok()?;
         let subjects = differences.first()?.list_subjects().into_iter().map(ProblemSubject::Value);
         Some(self.explain(Problem::warning(warning).about(subjects), &differences))
     }
@@ -210,8 +213,7 @@ impl InForceResource {
         self.list_values().map(|(name, value)| format!("{name}\t{value}\t\n")).collect()
     }
 
-    /// # Errors
-    /// The script has failed; the message is its own.
+    /// Compares the output of `read` with `values`. Fails with the message of the script, if the script has failed.
     fn list_differences(&self, facts: &Facts) -> Result<Vec<ValueDifference>, String> {
         let InForceFact { status, stdout, stderr } = facts.read(&self.request())?;
         if status != "0" {
@@ -221,15 +223,13 @@ impl InForceResource {
         let stdout = String::from_utf8_lossy(&stdout);
         let lines = stdout.split('\n').filter(|line| !line.is_empty());
         if self.attributes.values.is_none() {
-            let attributes = lines.map(|line| AttributeDiff::new("found", Some(line), None));
-            return Ok(attributes
-                .map(|attribute| ValueDifference { attribute, source: None, is_secret: false })
-                .collect());
+            let to_difference = |attribute| ValueDifference { attribute, source: None, is_secret: false };
+            return Ok(lines.map(|line| to_difference(AttributeDiff::new("found", Some(line), None))).collect());
         }
 
         let compare = |(name, wanted): &(String, String)| {
-            let rest = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
-            let (found, source) = rest.map(|rest| rest.rsplit_once('\t').unwrap_or((rest, ""))).unzip();
+            let columns = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
+            let (found, source) = columns.map(|columns| columns.rsplit_once('\t').unwrap_or((columns, ""))).unzip();
             (found != Some(wanted)).then(|| ValueDifference {
                 is_secret: facts.secrets.is_in(wanted.as_bytes()),
                 attribute: AttributeDiff::new(name, found, Some(wanted)),
@@ -239,22 +239,23 @@ impl InForceResource {
         Ok(self.list_values().filter_map(compare).collect())
     }
 
-    /// A repair cannot help while another setting wins.
+    /// Returns the `repair` script if it can help. It cannot while another setting overrides one of the values.
     fn find_repair(&self, differences: &[ValueDifference]) -> Option<&str> {
         let can_help = !differences.is_empty() && differences.iter().all(|difference| difference.source.is_none());
         self.attributes.repair.as_deref().filter(|_| can_help)
     }
 
     fn explain(&self, problem: Problem, differences: &[ValueDifference]) -> Problem {
-        let rest = differences.len().saturating_sub(NAMED);
-        let notes = differences.iter().take(NAMED).map(ValueDifference::describe);
-        let problem = notes.chain((rest > 0).then(|| format!("and {rest} more"))).fold(problem, Problem::note);
+        let omitted = differences.len().saturating_sub(MOST_NAMED);
+        let notes = differences.iter().take(MOST_NAMED).map(ValueDifference::describe);
+        let problem = notes.chain((omitted > 0).then(|| format!("and {omitted} more"))).fold(problem, Problem::note);
         self.attributes.help.iter().fold(problem, Problem::help)
     }
 }
 
 impl ValueDifference {
-    /// The texts by which the data may name it. A value as short as `yes` could be that of any other key.
+    /// Returns texts to search for in the data, to find the place that causes the difference. A value as short as `yes` is
+    /// left out, because it could belong to any other key.
     fn list_subjects(&self) -> Vec<String> {
         let AttributeDiff { name, before, after } = &self.attribute;
         let Some(wanted) = after else {
@@ -264,7 +265,7 @@ impl ValueDifference {
         [Some(name.as_str()), wanted, name.split(' ').next()].into_iter().flatten().map(str::to_owned).collect()
     }
 
-    /// The options and ports that it names, as the program spells them.
+    /// Returns the options and ports that the difference mentions, as the program spells them.
     fn list_settings(&self) -> Vec<ProblemSubject> {
         let AttributeDiff { name, before, after } = &self.attribute;
         let values = before.iter().chain(after).filter(|_| !self.is_secret);

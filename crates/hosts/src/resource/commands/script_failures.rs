@@ -1,12 +1,14 @@
 //! Makes a script of the user fail where `set -e` alone would go on: in a pipe, before `&&`, and in `sh -c "$(…)"`.
 //!
-//! Debian 12's sh has no `pipefail`, and that option would also take `grep` without a match for a failure. So each such command gets a
-//! check around it, on its own line. Conditions stay as they are, with the functions that they call, and so does a script that cannot be parsed.
+//! Debian 12's sh has no `pipefail`, and that option would also treat `grep` without a match as a failure. So the script is
+//! parsed, and checks are inserted around such commands without changing the line numbers. Conditions, the functions that
+//! conditions call, and scripts that cannot be parsed are left as they are.
 
 use suil_base::core::{OrderBy, shell};
 use tree_sitter::{Node, Parser, Tree};
 
-/// A command in a pipe runs in a process of its own, so it tells the script by a signal that does no harm once the script has ended.
+/// The shell functions that the checks call. A command in a pipe runs in its own process, so it reports a failure to the
+/// script with SIGURG, which is harmless if the script has already ended.
 const FUNCTIONS: &str = concat!(
     r#"suil_script=$(exec sh -c 'echo "$PPID"'); trap 'exit 1' URG; "#,
     r#"suil_stop() { case $- in *e*) exit "$1" ;; esac; return "$1"; }; "#,
@@ -15,23 +17,13 @@ const FUNCTIONS: &str = concat!(
     r#"suil_fail() { echo "$1, with status $2" >&2; kill -URG "$suil_script"; }; "#,
 );
 
-/// Their status 1 is an answer.
+/// Programs whose status 1 means "not found" or "different" rather than a failure.
 const SEARCHES: &[&str] = &["cmp", "crontab", "diff", "egrep", "fgrep", "grep", "pgrep", "pidof", "rg", "zgrep"];
-const TESTS: &[&str] = &[
-    "[",
-    "command",
-    "dpkg-query",
-    "findmnt",
-    "getent",
-    "hash",
-    "id",
-    "mountpoint",
-    "nc",
-    "ping",
-    "test",
-    "type",
-    "which",
-];
+/// Programs that scripts run only for their status: to look something up, or to test a condition.
+const LOOKUPS: &[&str] = &["command", "dpkg-query", "findmnt", "getent", "hash", "id", "type", "which"];
+const TESTS: &[&str] = &["[", "mountpoint", "nc", "ping", "test"];
+/// Programs that run another program.
+const WRAPPERS: &[&str] = &["sudo", "xargs", "timeout", "env"];
 /// With one of these arguments, a program answers a question.
 const QUESTIONS: &[(&str, &[&str])] = &[
     ("docker", &["inspect"]),
@@ -43,7 +35,7 @@ const QUESTIONS: &[(&str, &[&str])] = &[
     ("rpm", &["-q"]),
     ("systemctl", &["is-active", "is-enabled", "is-failed", "status"]),
 ];
-/// The command before one of these is a condition.
+/// In `COMMAND && exit`, and likewise with the other words, the command is a condition.
 const JUMPS: &[&str] = &["break", "continue", "exit", "return"];
 const SHELLS: &[&str] = &["ash", "bash", "dash", "sh"];
 
@@ -91,7 +83,7 @@ fn add_failure_checks(code: &str) -> String {
         checked_calls.extend(script.find_name(block).filter(|_| block.kind() == "command"));
         blocks.extend(script.check_block(block));
 
-        // `set -e` holds inside a function only if no condition calls it. Its name is there once more, in its definition.
+        // `set -e` applies inside a function only if no condition calls it. The extra mention is its definition.
         let has_only_checked_calls = |function: &mut Node<'_>| {
             let name = script.find_name(*function);
             let mentions = nodes.iter().filter(|node| node.kind() == "word" && Some(script.read(**node)) == name);
@@ -132,15 +124,16 @@ struct ChainLink<'tree> {
     operator: &'tree str,
 }
 
-/// The parser hangs a redirection on all commands before it, so its nesting of pipes and lists is not the shell's.
+/// Flattens a statement into its commands. The parser attaches a redirection to all commands before it, so the nesting
+/// of its pipes and lists differs from the shell's and cannot be used.
 fn list_links(statement: Node<'_>) -> Vec<ChainLink<'_>> {
     let (mut links, mut waiting) = (Vec::<ChainLink<'_>>::new(), vec![statement]);
     while let Some(node) = waiting.pop() {
         let is_redirected = node.kind() == "redirected_statement" && node.child_by_field_name("body").is_some();
+        let is_nested = is_redirected || ["list", "pipeline"].contains(&node.kind());
 
         match (node.kind(), links.last_mut()) {
-            _ if is_redirected => waiting.extend(list_children(node).into_iter().rev()),
-            ("list" | "pipeline", _) => waiting.extend(list_children(node).into_iter().rev()),
+            _ if is_nested => waiting.extend(list_children(node).into_iter().rev()),
             ("comment", _) => {}
             (operator @ ("&&" | "||" | "|" | "|&"), Some(last)) => last.operator = operator,
             ("file_redirect" | "herestring_redirect" | "heredoc_redirect", Some(last)) => {
@@ -156,8 +149,9 @@ fn list_links(statement: Node<'_>) -> Vec<ChainLink<'_>> {
 
 struct CheckedScript<'a> {
     code: &'a str,
+    /// The names of the functions that the script defines.
     functions: Vec<&'a str>,
-    /// Each with its position in the code.
+    /// The texts to insert, each with its byte position in `code`.
     insertions: Vec<(usize, String)>,
 }
 
@@ -170,21 +164,21 @@ impl<'a> CheckedScript<'a> {
         Some(to_file_name(self.read(command.child_by_field_name("name")?)))
     }
 
-    /// Checks the statements of a block at which `set -e` stops. Returns the blocks inside them.
+    /// Inserts checks into the statements of `block` that `set -e` applies to. Returns the inner blocks to check next.
     fn check_block<'tree>(&mut self, block: Node<'tree>) -> Vec<Node<'tree>> {
         let mut children = list_children(block);
         match block.kind() {
             "if_statement" | "elif_clause" => {
-                drop(children.drain(..children.iter().position(|one| one.kind() == "then").unwrap_or(0)))
+                drop(children.drain(..children.iter().position(|child| child.kind() == "then").unwrap_or(0)))
             }
             "while_statement" | "for_statement" | "c_style_for_statement" => {
-                children.retain(|one| one.kind() == "do_group")
+                children.retain(|child| child.kind() == "do_group")
             }
             "variable_assignment" | "string" => {
-                return children
-                    .into_iter()
-                    .filter(|one| one.kind() == "string" || self.is_checked_substitution(*one))
-                    .collect();
+                // A substitution that discards its errors is expected to fail at times.
+                let is_checked = |child| self.is_substitution(child) && !self.read(child).contains("/dev/null");
+                children.retain(|child| child.kind() == "string" || is_checked(*child));
+                return children;
             }
             "command" => {
                 self.check_fetched_script(block);
@@ -212,25 +206,20 @@ impl<'a> CheckedScript<'a> {
         let is_shell = |word: &Node<'_>| SHELLS.contains(&to_file_name(self.read(*word)));
         let text = words.iter().skip_while(|word| !is_shell(word)).find(|word| word.kind() == "string");
 
-        let substitution = text.filter(|text| text.named_child_count() == 1).and_then(|text| text.named_child(0));
-        if let Some(node) =
-            substitution.filter(|node| self.read(*node).starts_with("$(") && node.kind() == "command_substitution")
-        {
+        let only_part = text.filter(|text| text.named_child_count() == 1).and_then(|text| text.named_child(0));
+        if let Some(node) = only_part.filter(|node| self.is_substitution(*node)) {
             let end = r#" ) || suil_fail 'the command in `$(…)` failed' "$?""#;
-            self.insertions.extend([
-                (node.start_byte() + "$(".len(), " ( ".to_owned()),
-                (node.end_byte() - ")".len(), end.to_owned()),
-            ]);
+            self.insertions.push((node.start_byte() + "$(".len(), " ( ".to_owned()));
+            self.insertions.push((node.end_byte() - ")".len(), end.to_owned()));
         }
     }
 
-    /// A substitution that discards its errors is expected to find nothing at times.
-    fn is_checked_substitution(&self, node: Node<'_>) -> bool {
-        let text = self.read(node);
-        node.kind() == "command_substitution" && text.starts_with("$(") && !text.contains("/dev/null")
+    /// True for `$(…)`, but not for backticks.
+    fn is_substitution(&self, node: Node<'_>) -> bool {
+        node.kind() == "command_substitution" && self.read(node).starts_with("$(")
     }
 
-    /// Returns its last command, which may be a block.
+    /// Inserts checks into a chain such as `a | b && c`. Returns its last command, which may be a block.
     fn check_statement<'tree>(&mut self, statement: Node<'tree>) -> Option<Node<'tree>> {
         let links = list_links(statement);
         let pipes = Vec::from_iter(links.split_inclusive(|link| !["|", "|&"].contains(&link.operator)));
@@ -257,35 +246,33 @@ impl<'a> CheckedScript<'a> {
     fn is_condition(&self, pipe: &[ChainLink<'_>], next: Node<'_>) -> bool {
         let is_consequence =
             next.kind() == "variable_assignment" || self.find_name(next).is_some_and(|name| JUMPS.contains(&name));
-        is_consequence || is_negated(pipe) || pipe.last().is_some_and(|last| self.asks(last.node))
+        is_consequence || is_negated(pipe) || pipe.last().is_some_and(|last| self.is_question(last.node))
     }
 
-    /// True if the status of the command may be an answer.
-    fn asks(&self, node: Node<'_>) -> bool {
-        let asks = |node: &Node<'_>| {
+    /// True if a status other than 0 may be an answer of the command, as with `grep` or `test`, rather than a failure.
+    fn is_question(&self, node: Node<'_>) -> bool {
+        let answers_by_status = |node: &Node<'_>| {
             if node.kind() != "command" {
                 return ["test_command", "(("].contains(&node.kind());
             }
 
-            // The program may come after `sudo` or the like.
             let words = Vec::from_iter(list_children(*node).into_iter().map(|word| to_file_name(self.read(word))));
             let name = self.find_name(*node).unwrap_or_default();
-            let is_run = |program: &&str| {
-                *program == name || ["sudo", "xargs", "timeout", "env"].contains(&name) && words.contains(program)
-            };
-            let is_question = |(program, arguments): &(&str, &[&str])| {
-                is_run(program) && arguments.iter().any(|one| words.contains(one))
+            let is_run = |program: &&str| *program == name || (WRAPPERS.contains(&name) && words.contains(program));
+            let matches_question = |(program, arguments): &(&str, &[&str])| {
+                is_run(program) && arguments.iter().any(|argument| words.contains(argument))
             };
 
-            SEARCHES.iter().chain(TESTS).any(is_run)
+            SEARCHES.iter().chain(LOOKUPS).chain(TESTS).any(is_run)
                 || self.functions.contains(&name)
-                || QUESTIONS.iter().any(is_question)
+                || QUESTIONS.iter().any(matches_question)
         };
-        list_nodes(node).iter().any(asks)
+        list_nodes(node).iter().any(answers_by_status)
     }
 
+    /// Inserts a check around each command that writes into the pipe. `set -e` already covers the last command.
     fn check_pipe(&mut self, pipe: &[ChainLink<'_>]) {
-        // A program whose reader leaves early may report that in any way.
+        // If a reader such as `head` stops early, the commands before it may fail in any way, so they are not checked.
         let reads_part = |link: &ChainLink<'_>| {
             let is_early_end = |word: &str| word == "head" || word.starts_with("-q") || word.starts_with("-m");
             let name = self.find_name(link.node).filter(|name| *name == "head" || SEARCHES.contains(name));
@@ -304,8 +291,8 @@ impl<'a> CheckedScript<'a> {
                 continue;
             }
 
-            let program = shell::quote(&format!("`{}`", name.unwrap_or("(").replace('\n', " "))).to_string();
-            let asks = if self.asks(link.node) { "yes" } else { "no" };
+            let program = shell::quote(&format!("`{}`", name.unwrap_or("(").replace('\n', " ")));
+            let asks = if self.is_question(link.node) { "yes" } else { "no" };
             let start = format!(" ( suil_program={program} suil_asks={asks}; trap suil_end_pipe EXIT; ( ");
             self.insertions.extend([(link.node.start_byte(), start), (link.end, " ) )".to_owned())]);
         }

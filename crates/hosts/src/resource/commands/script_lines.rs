@@ -1,10 +1,11 @@
-//! Finds out at which line a script of the user has failed. `number_commands` in `collector/commands/command.sh` reports it.
+//! Finds out at which line a script of the user has failed. On the node, `number_commands` in `collector/commands/command.sh`
+//! puts a mark with the line number before each command, and reports the last mark after a failure.
 
 use suil_base::core::{Place, shell};
 
 /// The node starts one shell for each line, to parse it.
 const MOST_LINES: usize = 300;
-/// A mark between two commands would change these variables, or would follow the script's stderr into its log.
+/// Scripts with these words get no marks: a mark would change these variables, or end up in the script's redirected output.
 const DISTURBED_WORDS: [&str; 4] = ["PIPESTATUS", "$_", "exec >", "exec 2>"];
 
 /// Returns a script that runs `setup` and then `code`, as `user`. `None` if the code has only one line, or cannot take marks.

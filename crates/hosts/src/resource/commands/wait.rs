@@ -16,12 +16,12 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::Needless,
-    // It leaves nothing that suil knows.
+    // It leaves nothing on the node.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
 
-/// The time that the node has in addition, since its last attempt may begin right before the end.
+/// Added to the operation's time limit, because the last attempt may begin right before `timeout` is over.
 const GRACE: Duration = Duration::from_secs(60);
 
 #[derive(Debug)]
@@ -52,7 +52,7 @@ impl Resource for WaitResource {
         self.condition.describe()
     }
 
-    /// A node that did not change is not asked.
+    /// A wait is never planned by itself. It runs only when a resource in `needs` triggers it: see `fire`.
     fn compare(&self, _facts: &Facts, _effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         Ok(Vec::new())
     }

@@ -55,14 +55,14 @@ struct DatabaseSettings {
     /// For PostgreSQL.
     owner: Option<String>,
     encoding: String,
-    /// It is read only if one is wanted.
+    /// The query asks for it only if the attribute `collation` is set.
     collation: Option<String>,
 }
 
 /// What is inside a database.
 #[derive(Default, Fields)]
 struct ContentFact {
-    /// In words; empty if the database is empty.
+    /// A summary for messages, such as `3 tables`; empty if the database is empty.
     content: String,
     /// For PostgreSQL: the statements that the database needs.
     steps: Option<String>,
@@ -93,9 +93,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }
 
     if *server == DatabaseServer::MariaDb && owner.is_some() {
-        return Err(server
-            .foreign_attribute_problem(from, "owner")
-            .expected("expected a `grant` with `rights = \"all\"`"));
+        let problem = server.foreign_attribute_problem(from, "owner");
+        return Err(problem.expected("expected a `grant` with `rights = \"all\"`"));
     }
     if *server == DatabaseServer::MariaDb && extensions.is_some() {
         return Err(server.foreign_attribute_problem(from, "extensions").expected("expected no `extensions`"));
@@ -118,7 +117,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(DatabaseResource { common: from.common(from.name)?, attributes }))
 }
 
-/// Asks each kind of server for the `state` of a database, since its id does not name the server. `None` for another kind.
+/// Asks both PostgreSQL and MariaDB whether a database exists, since its id does not name the server. `None` if `id` is no database.
 pub fn request_in_all_servers(id: &ResourceId) -> Option<Vec<FactRequest>> {
     let request_in = |server: &DatabaseServer| {
         let attributes = PlainValue::from_texts([("server", server.word())]);
@@ -136,7 +135,7 @@ impl_declared!(DatabaseResource, KIND.name);
 
 impl Resource for DatabaseResource {
     fn requests(&self) -> Vec<FactRequest> {
-        vec![self.request(), self.request_inside()]
+        vec![self.request(), self.request_content()]
     }
 
     fn wanted(&self) -> PlainValue {
@@ -146,13 +145,12 @@ impl Resource for DatabaseResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let server = self.attributes.server;
         let answer: SqlAnswer<DatabaseFact> = server.read_answer(self, &self.request(), facts, effects)?;
-        let precondition = answer.find_precondition(self, effects)?;
         let found = answer.known().and_then(|fact| fact.settings.0.as_ref());
-
+        let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(Vec::new()) };
         if self.attributes.ensure.is_absent() {
-            let may_exist = found.is_some() || precondition.is_some();
-            return Ok(if may_exist { vec![self.remove(facts, effects, precondition)?] } else { Vec::new() });
+            return Ok(vec![self.remove(change, facts, effects)?]);
         }
+
         if let Some(extensions) = answer.known().and_then(|fact| non_empty(fact.unavailable.as_ref()?))
             && !effects.any_package()
         {
@@ -176,23 +174,18 @@ impl Resource for DatabaseResource {
         if diff.text.is_some() {
             undo.stays.push((format!("the changes inside {}", self.id()), "data may depend on them"));
         }
-        let (verb, word) = answer.choose_verb(found.is_some());
-        Ok(vec![ResourceChange {
-            verb,
-            title: format!("{word} database {}", self.name()),
-            diff,
-            action: server.run(server.main_database(), &self.build_statements()),
-            undo,
-            judged_then: precondition,
-            ..ResourceChange::default()
-        }])
+        let statements = match server {
+            DatabaseServer::PostgreSql => self.build_postgresql_statements(),
+            DatabaseServer::MariaDb => self.build_mariadb_statements(),
+        };
+        Ok(vec![ResourceChange { diff, action: server.run(&statements), undo, ..change }])
     }
 
-    /// A restore leaves tables of a superuser, and a new owner does not get those of the old one.
+    /// Warns of tables that the owner cannot alter, such as tables that a superuser restored or that the previous owner created.
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let owner = self.attributes.owner.as_ref().filter(|_| self.attributes.ensure.is_present())?;
         let others =
-            facts.read::<ContentFact>(&self.request_inside()).ok()?.others.filter(|names| !names.is_empty())?;
+            facts.read::<ContentFact>(&self.request_content()).ok()?.others.filter(|names| !names.is_empty())?;
         let what = format!("database `{}`: its owner `{owner}` cannot alter the tables of {others}", self.name());
         let help = format!("pass each on in psql: `ALTER TABLE … OWNER TO \"{owner}\";`");
         Some(Problem::warning(what).help(help))
@@ -210,8 +203,8 @@ impl Resource for DatabaseResource {
             *fact = DatabaseFact { unavailable: None, settings: SqlRow(ensure.is_present().then_some(settings)) };
         });
         match ensure {
-            Ensure::Present => facts.put(&self.request_inside(), &ContentFact::default()),
-            Ensure::Absent => facts.put(&self.request_inside(), &QueryState::NoDatabase),
+            Ensure::Present => facts.put(&self.request_content(), &ContentFact::default()),
+            Ensure::Absent => facts.put(&self.request_content(), &QueryState::NoDatabase),
         }
     }
 }
@@ -258,15 +251,16 @@ impl DatabaseResource {
         Ok(diff)
     }
 
-    /// The statements that an existing database needs inside.
+    /// Returns the statements that must run inside an existing database, such as `CREATE EXTENSION`.
     fn read_steps(&self, facts: &Facts, effects: &PlannedEffects) -> Result<String, Problem> {
-        match self.attributes.server.read_answer(self, &self.request_inside(), facts, effects)? {
+        match self.attributes.server.read_answer(self, &self.request_content(), facts, effects)? {
             SqlAnswer::Known(ContentFact { steps, .. }) => Ok(steps.unwrap_or_default()),
-            SqlAnswer::Nowhere(_) if self.attributes.extensions.is_none() => Ok(String::new()),
+            SqlAnswer::Missing(_) if self.attributes.extensions.is_none() => Ok(String::new()),
             _ => Err(self.problem("it accepts no connections, so its extensions are unknown")),
         }
     }
 
+    /// The encoding for a new database.
     fn encoding(&self) -> &str {
         let default = match (self.attributes.server, &self.attributes.collation) {
             // The name of a collation begins with that of its character set.
@@ -279,7 +273,7 @@ impl DatabaseResource {
         self.attributes.encoding.as_deref().unwrap_or(default)
     }
 
-    /// The state of the database, and the extensions that the server lacks.
+    /// Asks for the settings of the database, and for the wanted extensions that the server lacks.
     fn request(&self) -> FactRequest {
         let DatabaseAttributes { server, collation, extensions, .. } = &self.attributes;
         let ask_collation =
@@ -306,59 +300,52 @@ UNION ALL SELECT unnest(ARRAY[
         server.request::<DatabaseFact>(server.main_database(), &query)
     }
 
-    /// The statements that the database needs, and its content.
-    fn request_inside(&self) -> FactRequest {
-        let server = self.attributes.server;
+    /// Asks what the database contains, and which statements must run inside it.
+    fn request_content(&self) -> FactRequest {
+        let (server, start) = (self.attributes.server, self.build_content_query());
         if server == DatabaseServer::MariaDb {
             let content = "GROUP_CONCAT(CONCAT(number, ' ', kind) ORDER BY kind DESC SEPARATOR ', ')";
-            let query = format!(
-                "{}SELECT CONCAT('content=', COALESCE({content}, '')) FROM content WHERE number > 0",
-                self.query()
-            );
+            let query =
+                format!("{start}SELECT CONCAT('content=', COALESCE({content}, '')) FROM content WHERE number > 0");
             return server.request::<ContentFact>(server.main_database(), &query);
         }
         let query = format!(
-            "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
+            "{start}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
 'content=' || (SELECT coalesce(string_agg(number || ' ' || kind, ', ' ORDER BY kind DESC), '') FROM content WHERE number > 0),
 'others=' || (SELECT coalesce(string_agg(DISTINCT rolname, ', '), '') {OTHER_OWNERS} AND (rolsuper OR r.oid = datdba) AND rolname <> '{}')",
-            self.query(),
             self.attributes.owner.as_deref().unwrap_or_default()
         );
         server.request::<ContentFact>(self.name(), &query)
     }
 
-    fn query(&self) -> String {
-        if self.attributes.server == DatabaseServer::MariaDb {
-            return fill_query(MARIADB, &[("name", &format!("'{}'", self.name()))]);
+    /// Returns the start of a query, which defines the table `content`, and for PostgreSQL also `steps`.
+    fn build_content_query(&self) -> String {
+        let DatabaseAttributes { server, owner, extensions, .. } = &self.attributes;
+        if *server == DatabaseServer::MariaDb {
+            return fill_query(MARIADB, &[("name", quote_names([self.name()]))]);
         }
-        let owner = format!("'{}'", self.attributes.owner.as_deref().unwrap_or_default());
-        fill_query(
-            POSTGRESQL,
-            &[("extensions", &quote_names(self.attributes.extensions.iter().flatten())), ("owner", &owner)],
-        )
+        let owner = quote_names([owner.as_deref().unwrap_or_default()]);
+        fill_query(POSTGRESQL, &[("extensions", quote_names(extensions.iter().flatten())), ("owner", owner)])
     }
 
-    fn build_statements(&self) -> String {
-        let (name, encoding) = (self.name(), self.encoding());
-        if self.attributes.server == DatabaseServer::MariaDb {
-            let collate = self
-                .attributes
-                .collation
-                .as_ref()
-                .map(|collation| format!(" COLLATE '{collation}'"))
-                .unwrap_or_default();
-            let change = self.attributes.encoding.as_ref().or(self.attributes.collation.as_ref());
-            let change = change.map(|_| format!("ALTER DATABASE `{name}` CHARACTER SET {encoding}{collate};\n"));
-            let create = format!("CREATE DATABASE IF NOT EXISTS `{name}` CHARACTER SET {encoding}{collate};\n");
-            return create + &change.unwrap_or_default();
+    fn build_mariadb_statements(&self) -> String {
+        let (name, DatabaseAttributes { encoding, collation, .. }) = (self.name(), &self.attributes);
+        let collate = collation.as_ref().map(|collation| format!(" COLLATE '{collation}'")).unwrap_or_default();
+        let settings = format!("CHARACTER SET {}{collate}", self.encoding());
+
+        let mut statements = format!("CREATE DATABASE IF NOT EXISTS `{name}` {settings};\n");
+        if encoding.is_some() || collation.is_some() {
+            statements += &format!("ALTER DATABASE `{name}` {settings};\n");
         }
+        statements
+    }
+
+    fn build_postgresql_statements(&self) -> String {
+        let (name, encoding, collation) = (self.name(), self.encoding(), &self.attributes.collation);
         let owner = self.attributes.owner.as_ref().map(|owner| format!(" OWNER \"{owner}\"")).unwrap_or_default();
+
         // The locale of the server may not fit the encoding. C fits every encoding.
-        let chosen = self
-            .attributes
-            .collation
-            .as_ref()
-            .map(|locale| format!("' LC_COLLATE ''{locale}'' LC_CTYPE ''{locale}'''"));
+        let chosen = collation.as_ref().map(|locale| format!("' LC_COLLATE ''{locale}'' LC_CTYPE ''{locale}'''"));
         let locale = chosen.as_deref().unwrap_or(match normalize_name(encoding).as_str() {
             "UTF8" => "CASE WHEN datctype ~* 'utf-?8' THEN '' ELSE ' LC_COLLATE ''C'' LC_CTYPE ''C.UTF-8''' END",
             _ => "' LC_COLLATE ''C'' LC_CTYPE ''C'''",
@@ -373,21 +360,21 @@ FROM pg_database WHERE datname = 'template0' AND NOT EXISTS (SELECT FROM pg_data
 FROM pg_database WHERE datname = '{name}' AND pg_get_userbyid(datdba) <> '{owner}' \\gexec\n"
             ));
         }
-        statements
-            + &format!("\\connect \"{name}\"\n{}SELECT step FROM steps ORDER BY rank, step \\gexec\n", self.query())
+        let query = self.build_content_query();
+        statements + &format!("\\connect \"{name}\"\n{query}SELECT step FROM steps ORDER BY rank, step \\gexec\n")
     }
 
     fn remove(
         &self,
+        change: ResourceChange,
         facts: &Facts,
         effects: &PlannedEffects,
-        precondition: Option<ChangeNote>,
     ) -> Result<ResourceChange, Problem> {
         let DatabaseAttributes { server, purge, .. } = self.attributes;
-        let content = match server.read_answer(self, &self.request_inside(), facts, effects)? {
+        let content = match server.read_answer(self, &self.request_content(), facts, effects)? {
             SqlAnswer::Known(ContentFact { content, .. }) => content,
-            SqlAnswer::Nowhere(_) if !purge => "an unknown content, because it accepts no connections".to_owned(),
-            SqlAnswer::Nowhere(_) | SqlAnswer::Later(_) => String::new(),
+            SqlAnswer::Missing(_) if !purge => "an unknown content, because it accepts no connections".to_owned(),
+            SqlAnswer::Missing(_) | SqlAnswer::Unknown(_) => String::new(),
         };
         if !content.is_empty() && !purge {
             return Err(self
@@ -395,53 +382,40 @@ FROM pg_database WHERE datname = '{name}' AND pg_get_userbyid(datdba) <> '{owner
                 .help("set `purge` to remove the database with its content"));
         }
 
-        Ok(ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove database {}", self.name()),
-            diff: if content.is_empty() {
-                ResourceDiff::default()
-            } else {
-                ResourceDiff::of("content", Some(&content), None)
-            },
-            action: server.run(server.main_database(), &self.build_removal()),
-            undo: Undo::never("the database is dropped"),
-            judged_then: precondition,
-            ..ResourceChange::default()
-        })
+        let diff = non_empty(&content).map(|content| ResourceDiff::of("content", Some(content), None));
+        let (action, undo) = (server.run(&self.build_removal()), Undo::never("the database is dropped"));
+        Ok(ResourceChange { diff: diff.unwrap_or_default(), action, undo, ..change })
     }
 
-    /// Without `purge`, the statements look again whether the database is empty: it may have been filled since the plan
-    /// was made.
     fn build_removal(&self) -> String {
         let name = self.name();
-        let message = format!("database {name} is not empty, so it was not removed");
-        if self.attributes.server == DatabaseServer::MariaDb {
-            let refusal = match self.attributes.purge {
-                true => String::new(),
-                false => format!(
-                    "IF EXISTS ({}SELECT kind FROM content WHERE number > 0) THEN
-SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '{message}';
-END IF;\n",
-                    self.query()
-                ),
-            };
-            return format!(
-                "DELIMITER //\nBEGIN NOT ATOMIC\n{refusal}DROP DATABASE IF EXISTS `{name}`;\nEND //\nDELIMITER ;\n"
-            );
-        }
-        let refusal = match self.attributes.purge {
-            true => String::new(),
-            false => format!(
-                "\\connect \"{name}\"\n{}SELECT count(*) > 0 AS holds FROM content WHERE number > 0 \\gset\n\
-                 \\if :holds\nDO $$ BEGIN RAISE '{message}'; END $$;\n\\endif\n\
-                 \\connect \"{}\"\n",
-                self.query(),
-                self.attributes.server.main_database()
+        let check = if self.attributes.purge { String::new() } else { self.build_emptiness_check() };
+        match self.attributes.server {
+            DatabaseServer::MariaDb => {
+                format!(
+                    "DELIMITER //\nBEGIN NOT ATOMIC\n{check}DROP DATABASE IF EXISTS `{name}`;\nEND //\nDELIMITER ;\n"
+                )
+            }
+            DatabaseServer::PostgreSql => format!(
+                "SELECT EXISTS (SELECT FROM pg_database WHERE datname = '{name}') AS there \\gset\n\
+                 \\if :there\n{check}DROP DATABASE \"{name}\";\n\\endif\n"
             ),
-        };
-        format!(
-            "SELECT EXISTS (SELECT FROM pg_database WHERE datname = '{name}') AS there \\gset\n\
-             \\if :there\n{refusal}DROP DATABASE \"{name}\";\n\\endif\n"
-        )
+        }
+    }
+
+    /// Returns statements that fail unless the database is empty. It may have been filled since the plan was made.
+    fn build_emptiness_check(&self) -> String {
+        let (name, query, main) = (self.name(), self.build_content_query(), self.attributes.server.main_database());
+        let message = format!("database {name} is not empty, so it was not removed");
+        match self.attributes.server {
+            DatabaseServer::MariaDb => format!(
+                "IF EXISTS ({query}SELECT kind FROM content WHERE number > 0) THEN\n\
+                 SIGNAL SQLSTATE '45000' SET MESSAGE_TEXT = '{message}';\nEND IF;\n"
+            ),
+            DatabaseServer::PostgreSql => format!(
+                "\\connect \"{name}\"\n{query}SELECT count(*) > 0 AS holds FROM content WHERE number > 0 \\gset\n\
+                 \\if :holds\nDO $$ BEGIN RAISE '{message}'; END $$;\n\\endif\n\\connect \"{main}\"\n"
+            ),
+        }
     }
 }

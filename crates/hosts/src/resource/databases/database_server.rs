@@ -59,29 +59,31 @@ impl DatabaseServer {
         from.attribute_problem(key, &format!("does not exist in {}", self.title()))
     }
 
-    /// Runs statements with the verifier of a password. Without a key, their digest would give a weak password away.
-    pub fn run_secret(self, database: &str, statements: &str) -> OperationAction {
+    /// Runs statements that contain a password's verifier. Their sha256 is hidden, since it would reveal a weak password.
+    pub fn run_secret(self, statements: &str) -> OperationAction {
         if secret_digest::has_lasting_key() {
             secret_digest::cover_sha256(&digest::sha256(statements.as_bytes()));
         }
-        self.run(database, statements)
+        self.run(statements)
     }
 
-    /// Runs statements. They are in a file of the session's private folder, since they may contain a verifier.
-    pub fn run(self, database: &str, statements: &str) -> OperationAction {
+    /// Runs statements in the main database.
+    pub fn run(self, statements: &str) -> OperationAction {
+        self.run_in(self.main_database(), statements)
+    }
+
+    /// The statements are uploaded as a private file, since they may contain a password's verifier.
+    pub fn run_in(self, database: &str, statements: &str) -> OperationAction {
         let content = FileContent::Bytes(statements.as_bytes().into());
         OperationAction::script(format!("run_sql {} {database} <\"$1\"\n", self.word())).with_upload(content, None)
     }
 }
 
-/// Checks a name that becomes a part of statements. So no name needs escaping.
-///
-/// # Errors
-/// The name has other characters, or is too long for the server.
+/// Checks a name that becomes part of SQL statements. A name that passes needs no escaping.
 pub fn check_sql_name(from: &ResourceAttributes<'_>, what: &str, name: &str) -> Result<(), Problem> {
-    let good = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
-    let first = |c: char| c.is_ascii_alphanumeric() || c == '_';
-    if name.starts_with(first) && name.chars().all(good) && name.len() <= 63 {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.".contains(c);
+    let may_be_first = |c: char| c.is_ascii_alphanumeric() || c == '_';
+    if name.starts_with(may_be_first) && name.chars().all(is_allowed) && name.len() <= 63 {
         return Ok(());
     }
     Err(from
@@ -90,13 +92,10 @@ pub fn check_sql_name(from: &ResourceAttributes<'_>, what: &str, name: &str) -> 
         .expected("expected at most 63 letters, digits, `_`, `-` and `.`, beginning with a letter, a digit or `_`"))
 }
 
-/// Checks the host part of a user of MariaDB.
-///
-/// # Errors
-/// It is no name, address, network or pattern.
+/// Checks the host part of a MariaDB user: a name, an address, a network or a pattern.
 pub fn check_host(from: &ResourceAttributes<'_>, host: &str) -> Result<(), Problem> {
-    let good = |c: char| c.is_ascii_alphanumeric() || "_-.%:/".contains(c);
-    if !host.is_empty() && host.chars().all(good) && host.len() <= 255 {
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "_-.%:/".contains(c);
+    if !host.is_empty() && host.chars().all(is_allowed) && host.len() <= 255 {
         return Ok(());
     }
     Err(from
@@ -105,13 +104,13 @@ pub fn check_host(from: &ResourceAttributes<'_>, host: &str) -> Result<(), Probl
 }
 
 /// Returns a query of the folder `sql/` on one line, without comments, and with values in place of its `:names`.
-pub fn fill_query(query: &str, values: &[(&str, &str)]) -> String {
+pub fn fill_query(query: &str, values: &[(&str, String)]) -> String {
     let lines = query.lines().map(str::trim).filter(|line| !line.starts_with("--"));
     let query = lines.flat_map(|line| [line, " "]).collect::<String>();
     values.iter().fold(query, |query, (name, value)| query.replace(&format!(":{name}"), value))
 }
 
-/// A list of names as literals of SQL.
+/// Returns names as SQL literals: `'a', 'b'`.
 pub fn quote_names(names: impl IntoIterator<Item = impl std::fmt::Display>) -> String {
     Vec::from_iter(names.into_iter().map(|name| format!("'{name}'"))).join(", ")
 }
@@ -123,6 +122,6 @@ mod tests {
     #[test]
     fn a_query_is_filled_and_has_no_comments() {
         let query = "-- about :name\nSELECT 1::text\n  -- more\nWHERE x = :name\n";
-        assert_eq!(fill_query(query, &[("name", "'a'")]), "SELECT 1::text WHERE x = 'a' ");
+        assert_eq!(fill_query(query, &[("name", "'a'".to_owned())]), "SELECT 1::text WHERE x = 'a' ");
     }
 }

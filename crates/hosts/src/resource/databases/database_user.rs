@@ -1,7 +1,7 @@
 //! `database_user`: a role of PostgreSQL that may log in, its options and its password. Users of MariaDB are in
 //! [`super::mariadb_user`].
 
-use super::database_server::{DatabaseServer, check_sql_name, fill_query};
+use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};
 use super::database_user_attributes::DatabaseUserAttributes;
 use super::grant_entries::{to_grant_entry, to_scope_entry};
 use super::mariadb_user;
@@ -48,7 +48,7 @@ const NO_LOGIN: &str = "nologin";
 #[derive(Default, Fields)]
 struct Role {
     options: String,
-    /// True for the first role of the server, which keeps its options.
+    /// True for the superuser that was created with the cluster. Its options are never changed.
     #[field(name = "first")]
     is_first: bool,
     #[field(flatten)]
@@ -116,7 +116,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(DatabaseUserResource { common: from.common(from.name)?, attributes }))
 }
 
-/// The list entries of a user's grants on the databases that it owns. Empty for a resource of another kind.
+/// Returns the ids under which the node records a user's grants on the databases that the user owns.
+/// Empty for a resource of another kind.
 pub fn list_grants_of_owner(user: &dyn Resource, facts: &Facts) -> Vec<ResourceId> {
     let role = user.downcast::<DatabaseUserResource>().and_then(|user| user.read_role(facts)).unwrap_or_default();
 
@@ -150,13 +151,11 @@ impl Resource for DatabaseUserResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let answer: SqlAnswer<SqlRow<Role>> = SERVER.read_answer(self, &self.request(), facts, effects)?;
-        let precondition = answer.find_precondition(self, effects)?;
         let (found, new_role) = (answer.known().and_then(|row| row.0.as_ref()), Role::default());
         let role = found.unwrap_or(&new_role);
-
+        let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(Vec::new()) };
         if self.attributes.ensure.is_absent() {
-            let may_exist = found.is_some() || precondition.is_some();
-            return Ok(if may_exist { vec![self.remove(role, effects, precondition)?] } else { Vec::new() });
+            return Ok(vec![self.remove(change, role, effects)?]);
         }
 
         let mut diff = ResourceDiff::default();
@@ -164,11 +163,8 @@ impl Resource for DatabaseUserResource {
         let new_options = if role.is_first { role.list_options() } else { self.attributes.list_options() };
         if new_options != old_options {
             self.check_takeover(&old_options, facts)?;
-            diff.add(
-                "options",
-                found.map(|_| join_options(&old_options)).as_deref(),
-                Some(&join_options(&new_options)),
-            );
+            let before = found.map(|_| join_options(&old_options));
+            diff.add("options", before.as_deref(), Some(&join_options(&new_options)));
         }
         let password = self.attributes.password.as_ref().filter(|password| force || !role.password.matches(password));
         if password.is_some() {
@@ -178,24 +174,13 @@ impl Resource for DatabaseUserResource {
             return Ok(Vec::new());
         }
 
-        let mut statements = self.build_account(&old_options, &new_options);
-        let action = if let Some(password) = password {
-            statements += &self.build_password_change(password, facts)?;
-            SERVER.run_secret(SERVER.main_database(), &statements)
-        } else {
-            SERVER.run(SERVER.main_database(), &statements)
+        let statements = self.build_role_statements(&old_options, &new_options);
+        let action = match password {
+            Some(password) => SERVER.run_secret(&(statements + &self.build_password_change(password, facts)?)),
+            None => SERVER.run(&statements),
         };
-        let (verb, word) = answer.choose_verb(found.is_some());
-        Ok(vec![ResourceChange {
-            verb,
-            title: format!("{word} database user {}", self.name()),
-            diff,
-            action,
-            revokes: found.map(|role| self.list_lost_access(role, &new_options)).unwrap_or_default(),
-            undo: Undo::saves([NodeState::Value("postgresql_user", self.name().to_owned())]),
-            judged_then: precondition,
-            ..ResourceChange::default()
-        }])
+        let revokes = found.map(|role| self.list_lost_access(role, &new_options)).unwrap_or_default();
+        Ok(vec![ResourceChange { diff, action, revokes, undo: Undo::saves([self.to_node_state()]), ..change }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -219,8 +204,13 @@ fn join_options(options: &BTreeSet<&str>) -> String {
 
 impl DatabaseUserResource {
     fn request(&self) -> FactRequest {
-        let query = fill_query(QUERY, &[("role", &format!("'{}'", self.name()))]);
+        let query = fill_query(QUERY, &[("role", quote_names([self.name()]))]);
         SERVER.request::<SqlRow<Role>>(SERVER.main_database(), &query)
+    }
+
+    /// What the node saves before a change, so that the change can be undone.
+    fn to_node_state(&self) -> NodeState {
+        NodeState::Value("postgresql_user", self.name().to_owned())
     }
 
     fn read_role(&self, facts: &Facts) -> Option<Role> {
@@ -241,7 +231,7 @@ impl DatabaseUserResource {
         lost.iter().map(|thing| Revocation::of_database_user(thing, self.name())).collect()
     }
 
-    /// Refuses to take options away by default from a role that suil has not managed yet.
+    /// Refuses to take options away from a role that suil has not managed before, unless `options` is set explicitly.
     fn check_takeover(&self, found: &BTreeSet<&str>, facts: &Facts) -> Result<(), Problem> {
         let is_managed = NodeMemory::read(facts).managed.contains(&self.id());
         if self.attributes.options.is_some() || is_managed || found.is_empty() {
@@ -252,7 +242,7 @@ impl DatabaseUserResource {
         Err(problem.help(format!("write `options: [{options}]` to keep them, or `options: []`")))
     }
 
-    /// The plan may have been made before the server ran. Then the role may have the password already.
+    /// The statement compares the verifier itself, because the plan may have been made while the server was stopped.
     fn build_password_change(&self, password: &str, facts: &Facts) -> Result<String, Problem> {
         let MachineFact { machine } = facts.require(self, &request_machine())?;
         let (name, verifier) = (self.name(), build_new_scram_verifier(password, &machine, self.name()));
@@ -263,7 +253,7 @@ impl DatabaseUserResource {
     }
 
     /// The statements that create the role, and change its options from `found` to `options`.
-    fn build_account(&self, found: &BTreeSet<&str>, options: &BTreeSet<&str>) -> String {
+    fn build_role_statements(&self, found: &BTreeSet<&str>, options: &BTreeSet<&str>) -> String {
         let name = self.name();
         let mut statements = format!(
             "SELECT 'CREATE ROLE \"{name}\" LOGIN' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '{name}') \\gexec\n"
@@ -287,12 +277,7 @@ impl DatabaseUserResource {
 
     /// Removes the rights of the role in all databases, and then the role. The owner of a database gets the tables that
     /// the role has there.
-    fn remove(
-        &self,
-        role: &Role,
-        effects: &PlannedEffects,
-        precondition: Option<ChangeNote>,
-    ) -> Result<ResourceChange, Problem> {
+    fn remove(&self, change: ResourceChange, role: &Role, effects: &PlannedEffects) -> Result<ResourceChange, Problem> {
         let (name, main, used_in) = (self.name(), SERVER.main_database(), &role.used_in);
         let is_changed = |database: &&str| effects.changed.contains(&ResourceId::new("database", database));
         if let Some(owned) = role.owns.split_whitespace().find(|database| !is_changed(database)) {
@@ -318,15 +303,8 @@ impl DatabaseUserResource {
             diff.add("rights in", Some(&used_in.replace(' ', ", ")), None);
             undo = Undo::never("its rights and tables do not return");
         }
-        Ok(ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove database user {name}"),
-            revokes: vec![Revocation::of_database_user("the account", name)],
-            diff,
-            action: SERVER.run(main, &statements),
-            undo: Undo { states: vec![NodeState::Value("postgresql_user", name.to_owned())], ..undo },
-            judged_then: precondition,
-            ..ResourceChange::default()
-        })
+        undo.states = vec![self.to_node_state()];
+        let revokes = vec![Revocation::of_database_user("the account", name)];
+        Ok(ResourceChange { diff, action: SERVER.run(&statements), revokes, undo, ..change })
     }
 }

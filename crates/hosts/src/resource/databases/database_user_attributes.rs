@@ -34,7 +34,7 @@ impl DatabaseUserAttributes {
         self.list_options().contains(option)
     }
 
-    /// It always has `options`, since a user without that attribute loses all options.
+    /// The wanted state always has `options`, because omitting that attribute removes all options of the user.
     pub fn to_wanted_with_options(&self) -> PlainValue {
         let mut wanted = self.to_wanted();
         wanted.set("options", self.list_options().into_iter().map(PlainValue::from).collect::<PlainValue>());

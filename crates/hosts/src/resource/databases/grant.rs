@@ -4,7 +4,7 @@ use super::database::DatabaseResource;
 use super::database_server::DatabaseServer;
 use super::database_user::DatabaseUserResource;
 use super::grant_attributes::{Grant, GrantAttributes, GrantFact, Right, SqlFlag};
-use super::grant_entries::{ON, WHOLE, to_grant_entry, to_scope_entry};
+use super::grant_entries::{ON, WHOLE_DATABASE, to_grant_entry, to_scope_entry};
 use super::mariadb_grant;
 use super::postgresql_grant::{self, EVERYONE};
 use super::sql_answer::{SqlAnswer, expect_creation, show_steps};
@@ -46,7 +46,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
     let (to, on) = id.name().split_once(ON).unwrap_or_default();
-    let on = on.strip_suffix(WHOLE).unwrap_or(on);
+    let on = on.strip_suffix(WHOLE_DATABASE).unwrap_or(on);
     // Only users of MariaDB have a host.
     let server = if id.name().contains('@') { "mariadb" } else { "postgresql" };
     build_absent(KIND.name, id.name(), [("server", server), ("to", to), ("on", on)])
@@ -68,7 +68,7 @@ impl Resource for GrantResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let GrantAttributes { server, on, to, rights, ensure } = &self.grant.attributes;
+        let Grant { attributes: GrantAttributes { server, on, to, rights, ensure }, database, .. } = &self.grant;
         let answer = server.read_answer(self, &self.request(), facts, effects)?;
         let precondition = self.find_precondition(&answer, effects)?;
         let blank = GrantFact::default();
@@ -86,16 +86,15 @@ impl Resource for GrantResource {
             diff.add("rights", None, Some(&rights.join(", ")));
         }
 
-        let (action, state) = match server {
-            DatabaseServer::PostgreSql => (
-                postgresql_grant::build_action(&self.grant),
-                NodeState::Value("postgresql_rights", format!("{to} in {}", self.grant.database)),
-            ),
-            DatabaseServer::MariaDb => {
-                (mariadb_grant::build_action(&self.grant), NodeState::Value("mariadb_user", to.clone()))
-            }
+        let action = match server {
+            DatabaseServer::PostgreSql => postgresql_grant::build_action(&self.grant),
+            DatabaseServer::MariaDb => mariadb_grant::build_action(&self.grant),
         };
-        let (verb, _) = answer.choose_verb(fact.granted == SqlFlag::True);
+        let state = match server {
+            DatabaseServer::PostgreSql => NodeState::Value("postgresql_rights", format!("{to} in {database}")),
+            DatabaseServer::MariaDb => NodeState::Value("mariadb_user", to.clone()),
+        };
+        let verb = answer.choose_verb(fact.granted == SqlFlag::True);
         let revokes = fact.steps.split_whitespace().any(|word| word == "REVOKE");
         let lost_rights = revokes.then(|| Revocation::new(format!("the old rights of database user `{to}` on `{on}`")));
         Ok(vec![ResourceChange {
@@ -128,7 +127,12 @@ impl ScopeRules for GrantResource {
     }
 
     fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
-        let entry = Some(self.list_entry()).filter(|entry| *entry != self.id())?;
+        // Removing the entry for the whole database revokes all rights, so there is nothing to spare.
+        let entry = self.list_entry();
+        if entry == self.id() {
+            return None;
+        }
+
         let grants = declared.iter().filter_map(|(_, resource)| resource.downcast::<GrantResource>());
         let sharing = grants.filter(|other| other.is_wanted() && other.list_entry() == entry);
 
@@ -157,6 +161,7 @@ impl GrantResource {
         }
     }
 
+    /// Returns what the grant expects from earlier operations. With such a note, it is planned even if nothing differs yet.
     fn find_precondition(
         &self,
         answer: &SqlAnswer<GrantFact>,
@@ -170,27 +175,26 @@ impl GrantResource {
                 let note = creator.map(|creator| format!("covers the tables that `{}` lets others make", creator.id()));
                 Ok(note.map(ChangeNote::Precondition))
             }
-            SqlAnswer::Nowhere(reason) if attributes.ensure.is_present() => {
+            SqlAnswer::Missing(reason) if attributes.ensure.is_present() => {
                 expect_creation(self, reason, Some(database), effects).map(Some)
             }
             // A new database gives everyone some rights.
-            SqlAnswer::Nowhere(reason) if attributes.to == EVERYONE => {
+            SqlAnswer::Missing(reason) if attributes.to == EVERYONE => {
                 Ok(expect_creation(self, reason, Some(database), effects).ok())
             }
             _ => answer.find_precondition(self, effects),
         }
     }
 
-    /// # Errors
-    /// The user, the schema or the table does not exist, and nothing in the plan creates it.
+    /// Refuses a grant whose user, schema or table does not exist, unless the plan creates the user.
     fn check_nothing_is_missing(&self, fact: &GrantFact, effects: &PlannedEffects) -> Result<(), Problem> {
         let (GrantAttributes { server, on, to, .. }, database) = (&self.grant.attributes, &self.grant.database);
-        if fact.role.is_some() && !effects.changed.contains(&ResourceId::new("database_user", to)) {
+        if fact.missing_user.is_some() && !effects.changed.contains(&ResourceId::new("database_user", to)) {
             let arguments = to.replace('@', "\", host = \"");
             let problem = self.problem(&format!("{} has no user `{to}`", server.title()));
             return Err(problem.help(format!("declare `database_user(\"{arguments}\", …)` before this resource")));
         }
-        if fact.part.is_some() && on != database {
+        if fact.missing_object.is_some() && on != database {
             let help = format!("create it first, or grant the rights on `{database}`, with all that is added later");
             return Err(self.problem(&format!("`{on}` does not exist")).help(help));
         }

@@ -37,9 +37,11 @@ pub struct GrantFact {
     /// Whether the user has any right there already.
     pub granted: SqlFlag,
     /// Set if the user who gets the rights does not exist.
-    pub role: Option<Lack>,
+    #[field(name = "role")]
+    pub missing_user: Option<Lack>,
     /// For PostgreSQL: set if the schema or the table does not exist.
-    pub part: Option<Lack>,
+    #[field(name = "part")]
+    pub missing_object: Option<Lack>,
     /// For a grant to everyone: the users who can no longer connect after the steps.
     pub shut_out: Option<Vec<String>>,
 }
@@ -93,6 +95,6 @@ pub struct Grant {
     pub schema: String,
     /// Empty for all tables.
     pub table: String,
-    /// Set if suil revokes what an earlier `on` or `to` has granted: the grants that are still in the data, whose rights must stay.
+    /// Set when suil revokes a grant that has left the data: the remaining grants, whose rights must stay.
     pub spared: Option<Vec<GrantAttributes>>,
 }

@@ -1,5 +1,5 @@
-//! The rights of a user of MariaDB on a database or one of its tables. Rights on a database are also for what is added
-//! later.
+//! The rights of a MariaDB user on a database or one of its tables. Rights on a database also apply to tables that are
+//! added later. The query in `sql/mariadb-grant.sql` computes the `GRANT` and `REVOKE` statements, which it calls "steps".
 
 use super::database_server::{DatabaseServer, check_host, check_sql_name, fill_query, quote_names};
 use super::database_user_attributes::LOCALHOST;
@@ -11,31 +11,12 @@ const QUERY: &str = include_str!("sql/mariadb-grant.sql");
 const SERVER: DatabaseServer = DatabaseServer::MariaDb;
 
 const READ: &[&str] = &["SELECT", "SHOW VIEW"];
-const WRITE: &[&str] =
-    &["CREATE TEMPORARY TABLES", "DELETE", "EXECUTE", "INSERT", "LOCK TABLES", "SELECT", "SHOW VIEW", "UPDATE"];
-const ALL: &[&str] = &[
-    "ALTER",
-    "ALTER ROUTINE",
-    "CREATE",
-    "CREATE ROUTINE",
-    "CREATE TEMPORARY TABLES",
-    "CREATE VIEW",
-    "DELETE",
-    "DROP",
-    "EVENT",
-    "EXECUTE",
-    "INDEX",
-    "INSERT",
-    "LOCK TABLES",
-    "REFERENCES",
-    "SELECT",
-    "SHOW VIEW",
-    "TRIGGER",
-    "UPDATE",
-];
+const WRITE: &[&str] = &["CREATE TEMPORARY TABLES", "DELETE", "EXECUTE", "INSERT", "LOCK TABLES", "UPDATE"];
+const DEFINE_TABLES: &[&str] = &["ALTER", "CREATE", "CREATE VIEW", "DROP", "INDEX", "REFERENCES"];
+const DEFINE_PROGRAMS: &[&str] = &["ALTER ROUTINE", "CREATE ROUTINE", "EVENT", "TRIGGER"];
 
-/// The privileges that a table does not have.
-const NOT_OF_TABLES: &[&str] =
+/// The privileges that cannot be granted on a single table.
+const DATABASE_ONLY: &[&str] =
     &["ALTER ROUTINE", "CREATE ROUTINE", "CREATE TEMPORARY TABLES", "EVENT", "EXECUTE", "LOCK TABLES"];
 
 pub fn check_grant(from: &ResourceAttributes<'_>, mut attributes: GrantAttributes) -> Result<Grant, Problem> {
@@ -81,32 +62,33 @@ pub fn build_action(grant: &Grant) -> OperationAction {
     let statements = format!(
         "DELIMITER //\nBEGIN NOT ATOMIC\nFOR s IN ({query}) DO EXECUTE IMMEDIATE s.step; END FOR;\nEND //\nDELIMITER ;\n"
     );
-    SERVER.run(SERVER.main_database(), &statements)
+    SERVER.run(&statements)
 }
 
 fn build_query(grant: &Grant) -> String {
     let privileges = grant.attributes.list_rights().flat_map(|right| match right {
-        Right::Read => READ,
-        Right::Write => WRITE,
-        Right::All => ALL,
-        Right::Connect | Right::Create => &[],
+        Right::Read => READ.to_vec(),
+        Right::Write => [READ, WRITE].concat(),
+        Right::All => [READ, WRITE, DEFINE_TABLES, DEFINE_PROGRAMS].concat(),
+        Right::Connect | Right::Create => Vec::new(),
     });
     let privileges =
-        BTreeSet::from_iter(privileges.copied().filter(|name| grant.table.is_empty() || !NOT_OF_TABLES.contains(name)));
+        BTreeSet::from_iter(privileges.filter(|name| grant.table.is_empty() || !DATABASE_ONLY.contains(name)));
     let list = quote_names(&privileges);
 
     let wanted = match grant.attributes.ensure {
         Ensure::Present => privileges.iter().map(|name| format!("SELECT '{name}'")).collect::<Vec<_>>().join(" UNION "),
         Ensure::Absent => "SELECT '' FROM DUAL WHERE FALSE".to_owned(),
     };
-    let excess = match (grant.attributes.ensure.is_present(), privileges.is_empty()) {
+    // The condition that selects the privileges to revoke.
+    let excess = match (grant.attributes.ensure, privileges.is_empty()) {
         // Later versions have further privileges, which belong to `all`.
-        (true, _) if privileges.contains("DROP") => "FALSE".to_owned(),
-        (true, _) => format!("privilege NOT IN ({list})"),
-        (false, true) => "TRUE".to_owned(),
-        (false, false) => format!("privilege IN ({list})"),
+        (Ensure::Present, _) if privileges.contains("DROP") => "FALSE".to_owned(),
+        (Ensure::Present, _) => format!("privilege NOT IN ({list})"),
+        (Ensure::Absent, true) => "TRUE".to_owned(),
+        (Ensure::Absent, false) => format!("privilege IN ({list})"),
     };
-    let spare = |all, scope: &GrantAttributes| format!("{all} AND place <> '{}'", scope.list_inner_parts().concat());
+    let spare = |sql, scope: &GrantAttributes| format!("{sql} AND place <> '{}'", scope.list_inner_parts().concat());
     let excess = grant.spared.iter().flatten().fold(excess, spare);
 
     // In a grant on a whole database, `_` matches any character.
@@ -123,5 +105,5 @@ fn build_query(grant: &Grant) -> String {
         ("target", format!("'`{pattern}`.{place}'")),
         ("excess", excess),
     ];
-    fill_query(QUERY, &values.each_ref().map(|(name, value)| (*name, value.as_str())))
+    fill_query(QUERY, &values)
 }

@@ -1,6 +1,7 @@
-//! Users of MariaDB: a name, the host that they connect from, and how they log in.
+//! Users of MariaDB: a name, the host that they connect from, and how they log in. Each way to log in is a plugin of the
+//! server with a verifier, which is the stored form of a password.
 
-use super::database_server::{DatabaseServer, check_host, check_sql_name, fill_query};
+use super::database_server::{DatabaseServer, check_host, check_sql_name, fill_query, quote_names};
 use super::database_user_attributes::{DatabaseUserAttributes, LOCALHOST};
 use super::password_verifier::{build_ed25519_verifier, build_native_verifier};
 use super::sql_answer::{SqlAnswer, SqlRow};
@@ -22,7 +23,7 @@ const SOCKET: &str = "unix_socket";
 const TLS: &str = "tls";
 
 /// The number of views, triggers, routines and events that a message names.
-const NAMED: usize = 10;
+const MOST_NAMED_OBJECTS: usize = 10;
 
 /// The columns of [`QUERY`].
 #[derive(Default, Fields)]
@@ -77,19 +78,18 @@ pub fn build(from: &ResourceAttributes<'_>, mut attributes: DatabaseUserAttribut
     check_sql_name(from, "the name", from.name)?;
     check_host(from, &host)?;
 
-    let (present, password, options) =
-        (attributes.ensure.is_present(), &attributes.password, attributes.list_options());
+    let (present, options) = (attributes.ensure.is_present(), attributes.list_options());
     if let Some(unknown) = options.iter().find(|option| ![ED25519, SOCKET, TLS].contains(option)) {
         return Err(from
             .problem(&format!("unknown option `{}`", unknown.escape_debug()))
             .expected(format!("expected {SOCKET}, {ED25519} or {TLS}")));
     }
-    if present && password.is_none() && !options.contains(SOCKET) {
+    if present && attributes.password.is_none() && !options.contains(SOCKET) {
         return Err(from.problem("everyone could log in as this user").expected(format!(
             "expected a `password`, or `options = \"{SOCKET}\"` for the system's user of that name"
         )));
     }
-    if options.contains(ED25519) && password.is_none() {
+    if options.contains(ED25519) && attributes.password.is_none() {
         return Err(from
             .problem(&format!("the option {ED25519} needs a `password`"))
             .about_attribute("password")
@@ -134,8 +134,8 @@ impl Resource for MariaDbUser {
         }
 
         let answer: SqlAnswer<SqlRow<LoginFact>> = SERVER.read_answer(self, &self.request(), facts, effects)?;
-        let precondition = answer.find_precondition(self, effects)?;
         let found = answer.known().and_then(|row| row.0.as_ref());
+        let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(Vec::new()) };
         let old_logins = found.map(LoginFact::list_logins).unwrap_or_default();
 
         let mut diff = ResourceDiff::default();
@@ -143,7 +143,7 @@ impl Resource for MariaDbUser {
             let has_other = old_logins.iter().any(|(plugin, _)| *plugin != SOCKET);
             diff.add("password", has_other.then_some("another one"), Some("the one in the data"));
         }
-        // For a new user, a plain password goes without saying.
+        // For a new user, the plan shows the login only if it is more than a password.
         let (before, after) = (found.map(LoginFact::describe), self.to_fact().describe());
         if before.as_deref().unwrap_or("password") != after {
             diff.add("login", before.as_deref(), Some(&after));
@@ -152,17 +152,8 @@ impl Resource for MariaDbUser {
             return Ok(Vec::new());
         }
 
-        let (verb, word) = answer.choose_verb(found.is_some());
-        Ok(vec![ResourceChange {
-            verb,
-            title: format!("{word} database user {}", self.name()),
-            diff,
-            revokes: self.list_lost_logins(&old_logins),
-            action: SERVER.run_secret(SERVER.main_database(), &self.build_statements()),
-            undo: Undo::saves([NodeState::Value("mariadb_user", self.name().to_owned())]),
-            judged_then: precondition,
-            ..ResourceChange::default()
-        }])
+        let (action, revokes) = (SERVER.run_secret(&self.build_statements()), self.list_lost_logins(&old_logins));
+        Ok(vec![ResourceChange { diff, action, revokes, undo: self.build_undo(), ..change }])
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -171,14 +162,14 @@ impl Resource for MariaDbUser {
 }
 
 impl MariaDbUser {
-    /// The user in statements.
+    /// The user as SQL names it: `'shop'@'localhost'`.
     fn account(&self) -> String {
         format!("'{}'@'{}'", self.user, self.host)
     }
 
     fn request(&self) -> FactRequest {
-        let (user, host) = (format!("'{}'", self.user), format!("'{}'", self.host));
-        let (database, values) = (SERVER.main_database(), [("user", user.as_str()), ("host", &host)]);
+        let database = SERVER.main_database();
+        let values = [("user", quote_names([&self.user])), ("host", quote_names([&self.host]))];
         match self.attributes.ensure {
             Ensure::Present => SERVER.request::<SqlRow<LoginFact>>(database, &fill_query(QUERY, &values)),
             Ensure::Absent => SERVER.request::<SqlRow<DefinerFact>>(database, &fill_query(DEFINER_QUERY, &values)),
@@ -187,31 +178,27 @@ impl MariaDbUser {
 
     fn remove(&self, facts: &Facts, effects: &PlannedEffects) -> Result<Option<ResourceChange>, Problem> {
         let answer: SqlAnswer<SqlRow<DefinerFact>> = SERVER.read_answer(self, &self.request(), facts, effects)?;
-        let precondition = answer.find_precondition(self, effects)?;
-        match answer.known() {
-            Some(SqlRow(Some(found))) => self.check_nothing_depends(found, effects)?,
-            _ if precondition.is_none() => return Ok(None),
-            _ => {}
+        let found = answer.known().and_then(|row| row.0.as_ref());
+        let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(None) };
+        if let Some(definer) = found {
+            self.check_nothing_depends(definer, effects)?;
         }
 
-        Ok(Some(ResourceChange {
-            verb: OperationVerb::Remove,
-            title: format!("remove database user {}", self.name()),
-            revokes: vec![Revocation::of_database_user("the account", self.name())],
-            action: SERVER.run(SERVER.main_database(), &format!("DROP USER IF EXISTS {};\n", self.account())),
-            undo: Undo::saves([NodeState::Value("mariadb_user", self.name().to_owned())]),
-            judged_then: precondition,
-            ..ResourceChange::default()
-        }))
+        let action = SERVER.run(&format!("DROP USER IF EXISTS {};\n", self.account()));
+        let revokes = vec![Revocation::of_database_user("the account", self.name())];
+        Ok(Some(ResourceChange { action, revokes, undo: self.build_undo(), ..change }))
     }
 
-    /// # Errors
-    /// A view, trigger, routine or event has the user as its definer, and this plan does not remove its database.
+    fn build_undo(&self) -> Undo {
+        Undo::saves([NodeState::Value("mariadb_user", self.name().to_owned())])
+    }
+
+    /// Refuses to remove the definer of a view, trigger, routine or event, unless the plan also removes its database.
     fn check_nothing_depends(&self, found: &DefinerFact, effects: &PlannedEffects) -> Result<(), Problem> {
         let removed = effects.declared.iter().filter(|other| other.kind() == "database" && !other.is_wanted());
         let removed: Vec<String> = removed.map(|database| format!(" {}.", database.name())).collect();
         let stays = |object: &&str| !object.is_empty() && !removed.iter().any(|database| object.contains(database));
-        let staying: Vec<&str> = found.defines.split(", ").filter(stays).take(NAMED).collect();
+        let staying: Vec<&str> = found.defines.split(", ").filter(stays).take(MOST_NAMED_OBJECTS).collect();
         if staying.is_empty() {
             return Ok(());
         }
@@ -230,11 +217,11 @@ impl MariaDbUser {
     fn list_lost_logins(&self, found: &BTreeSet<(&str, &str)>) -> Vec<Revocation> {
         let passwords = self.attributes.password.iter();
         let verifiers = passwords.flat_map(|text| [build_native_verifier(text), build_ed25519_verifier(text)]);
-        let unrevoked =
+        let still_valid =
             BTreeSet::from_iter(verifiers.chain([String::new()]).map(|text| digest::sha256(text.as_bytes())));
 
         let mut lost = Vec::new();
-        if found.iter().any(|(plugin, digest)| *plugin != SOCKET && !unrevoked.contains(*digest)) {
+        if found.iter().any(|(plugin, digest)| *plugin != SOCKET && !still_valid.contains(*digest)) {
             lost.push(Revocation::of_database_user(OLD_PASSWORD, self.name()));
         }
         if !self.attributes.has_option(SOCKET) && found.iter().any(|(plugin, _)| *plugin == SOCKET) {
@@ -243,7 +230,7 @@ impl MariaDbUser {
         lost
     }
 
-    /// True if a user has this password. Without the option `ed25519`, both plugins are right.
+    /// True if one of the current logins has the wanted password. Without the option `ed25519`, either plugin is accepted.
     fn has_password(&self, found: &BTreeSet<(&str, &str)>) -> bool {
         let Some(password) = &self.attributes.password else { return false };
         let has = |plugin: &str, verifier: String| found.contains(&(plugin, &*digest::sha256(verifier.as_bytes())));

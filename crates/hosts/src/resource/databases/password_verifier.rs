@@ -11,7 +11,7 @@ use suil_base::core::digest;
 /// The number of rounds that PostgreSQL uses.
 const ROUNDS: u32 = 4096;
 
-/// A node that reports more rounds than this has another password: nothing of a node may keep suil busy.
+/// A verifier with more rounds is treated as another password, so that a node cannot keep suil computing for long.
 const MOST_ROUNDS: u32 = 1_000_000;
 
 /// The start of a verifier: `SCRAM-SHA-256$ROUNDS:SALT`.
@@ -36,8 +36,8 @@ fn sign(key: &[u8], text: &[u8]) -> Vec<u8> {
     hmac.finalize().into_bytes().to_vec()
 }
 
-/// The verifier to store for a role of the machine with this text. The salt is not random, since a plan must stay the
-/// same until it is applied. It differs from machine to machine and from role to role.
+/// Returns the verifier to store for a role. The salt is derived from the machine and the role instead of being random,
+/// because a plan must stay the same until it is applied.
 pub fn build_new_scram_verifier(password: &str, machine: &str, role: &str) -> String {
     let salt = Sha256::digest(format!("suil database_user {role} {machine}"));
     build_scram_verifier(password, salt.get(..16).unwrap_or_default(), ROUNDS)

@@ -1,6 +1,7 @@
-//! The rights of a role on a PostgreSQL database, on what it contains, and on what is added to it later.
+//! The rights of a role on a PostgreSQL database, on what it contains, and on what is added to it later. The query in
+//! `sql/postgresql-grant.sql` computes the `GRANT` and `REVOKE` statements, which it calls "steps".
 
-use super::database_server::{DatabaseServer, check_sql_name, fill_query};
+use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};
 use super::grant_attributes::{Grant, GrantAttributes, GrantFact, Right};
 use crate::resource::shared::*;
 use std::collections::BTreeSet;
@@ -18,34 +19,9 @@ type Privileges = &'static [(&'static str, &'static str)];
 const CONNECT: Privileges = &[("d", "CONNECT")];
 const CREATE: Privileges = &[("n", "CREATE")];
 const READ: Privileges = &[("d", "CONNECT"), ("n", "USAGE"), ("r", "SELECT"), ("s", "SELECT")];
-const WRITE: Privileges = &[
-    ("d", "CONNECT"),
-    ("d", "TEMPORARY"),
-    ("n", "USAGE"),
-    ("r", "DELETE"),
-    ("r", "INSERT"),
-    ("r", "SELECT"),
-    ("r", "UPDATE"),
-    ("s", "SELECT"),
-    ("s", "USAGE"),
-];
-const ALL: Privileges = &[
-    ("d", "CONNECT"),
-    ("d", "CREATE"),
-    ("d", "TEMPORARY"),
-    ("n", "CREATE"),
-    ("n", "USAGE"),
-    ("r", "DELETE"),
-    ("r", "INSERT"),
-    ("r", "REFERENCES"),
-    ("r", "SELECT"),
-    ("r", "TRIGGER"),
-    ("r", "TRUNCATE"),
-    ("r", "UPDATE"),
-    ("s", "SELECT"),
-    ("s", "UPDATE"),
-    ("s", "USAGE"),
-];
+const WRITE: Privileges = &[("d", "TEMPORARY"), ("r", "DELETE"), ("r", "INSERT"), ("r", "UPDATE"), ("s", "USAGE")];
+const ADMINISTER: Privileges =
+    &[("d", "CREATE"), ("r", "REFERENCES"), ("r", "TRIGGER"), ("r", "TRUNCATE"), ("s", "UPDATE")];
 
 pub fn check_grant(from: &ResourceAttributes<'_>, mut attributes: GrantAttributes) -> Result<Grant, Problem> {
     let on = &attributes.on;
@@ -81,7 +57,7 @@ pub fn request(grant: &Grant) -> FactRequest {
 pub fn build_action(grant: &Grant) -> OperationAction {
     let statements =
         format!("BEGIN;\n{}SELECT step FROM steps ORDER BY rank, step \\gexec\nCOMMIT;\n", build_query(grant));
-    SERVER.run(&grant.database, &statements)
+    SERVER.run_in(&grant.database, &statements)
 }
 
 /// 1 for a database, 2 for a schema, 3 for a table.
@@ -91,50 +67,50 @@ fn find_rank(grant: &Grant) -> usize {
 
 fn build_query(grant: &Grant) -> String {
     let privileges = format_privileges(&grant.attributes);
-    let nothing = "(NULL::text, NULL::text)".to_owned();
-    let (wanted, excess) = match (grant.attributes.ensure.is_present(), grant.attributes.rights.is_empty()) {
+    // `excess` is the condition that selects the privileges to revoke.
+    let excess = match (grant.attributes.ensure, grant.attributes.rights.is_empty()) {
         // MAINTAIN came with version 17, and belongs to `all`.
-        (true, _) if privileges.contains("TRUNCATE") => {
-            let excess = format!("(g.kind, g.privilege) NOT IN ({privileges}, ('r', 'MAINTAIN'))");
-            (privileges, excess)
+        (Ensure::Present, _) if privileges.contains("TRUNCATE") => {
+            format!("(g.kind, g.privilege) NOT IN ({privileges}, ('r', 'MAINTAIN'))")
         }
-        (true, _) => (privileges.clone(), format!("(g.kind, g.privilege) NOT IN ({privileges})")),
-        (false, true) => (nothing, "true".to_owned()),
-        (false, false) => (nothing, format!("(g.kind, g.privilege) IN ({privileges})")),
+        (Ensure::Present, _) => format!("(g.kind, g.privilege) NOT IN ({privileges})"),
+        (Ensure::Absent, true) => "true".to_owned(),
+        (Ensure::Absent, false) => format!("(g.kind, g.privilege) IN ({privileges})"),
     };
 
-    let [role, schema, table] = [&grant.attributes.to, &grant.schema, &grant.table].map(|name| format!("'{name}'"));
     let spared = grant.spared.iter().flatten();
-    let later_excess = spared.clone().fold(excess.clone(), |all, scope| all + &spare_later_rights(scope));
-    let excess = spared.fold(excess, |all, scope| all + &spare_rights(scope));
+    let later_excess = spared.clone().fold(excess.clone(), |sql, scope| sql + &spare_later_rights(scope));
+    let excess = spared.fold(excess, |sql, scope| sql + &spare_rights(scope));
 
-    let rank = find_rank(grant).to_string();
     let values = [
-        ("role", &role),
-        ("schema", &schema),
-        ("table", &table),
-        ("wanted", &wanted),
-        ("rank", &rank),
-        ("excess", &excess),
-        ("later_excess", &later_excess),
+        ("role", quote_names([&grant.attributes.to])),
+        ("schema", quote_names([&grant.schema])),
+        ("table", quote_names([&grant.table])),
+        (
+            "wanted",
+            if grant.attributes.ensure.is_present() { privileges } else { "(NULL::text, NULL::text)".to_owned() },
+        ),
+        ("rank", find_rank(grant).to_string()),
+        ("excess", excess),
+        ("later_excess", later_excess),
     ];
-    fill_query(QUERY, &values.map(|(name, value)| (name, value.as_str())))
+    fill_query(QUERY, &values)
 }
 
-/// The privileges of its `rights`, as rows of SQL.
+/// Returns the privileges that `rights` stands for, as SQL rows such as `('r', 'SELECT')`.
 fn format_privileges(attributes: &GrantAttributes) -> String {
     let privileges = attributes.list_rights().flat_map(|right| match right {
-        Right::Connect => CONNECT,
-        Right::Read => READ,
-        Right::Write => WRITE,
-        Right::Create => CREATE,
-        Right::All => ALL,
+        Right::Connect => CONNECT.to_vec(),
+        Right::Read => READ.to_vec(),
+        Right::Write => [READ, WRITE].concat(),
+        Right::Create => CREATE.to_vec(),
+        Right::All => [READ, WRITE, CREATE, ADMINISTER].concat(),
     });
     let rows: BTreeSet<String> = privileges.map(|(kind, privilege)| format!("('{kind}', '{privilege}')")).collect();
     Vec::from_iter(rows).join(", ")
 }
 
-/// The condition of the query that leaves the privileges of `scope`, also those on its schema and its database.
+/// Returns a condition that keeps the privileges of the grant `scope` from being revoked, also on its schema and database.
 fn spare_rights(scope: &GrantAttributes) -> String {
     let place = match scope.list_inner_parts().as_slice() {
         [] => "true".to_owned(),
@@ -146,7 +122,7 @@ fn spare_rights(scope: &GrantAttributes) -> String {
     format!(" AND NOT ((g.kind, g.privilege) IN ({}) AND ({place}))", format_privileges(scope))
 }
 
-/// The same for the privileges on what is added later.
+/// Returns a condition that keeps the default privileges of `scope`, which apply to objects that are created later.
 fn spare_later_rights(scope: &GrantAttributes) -> String {
     match scope.list_inner_parts().as_slice() {
         [] => " AND g.place <> ''".to_owned(),

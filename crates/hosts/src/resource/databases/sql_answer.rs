@@ -3,7 +3,8 @@
 use super::database_server::{DatabaseServer, SQL_FACT};
 use crate::resource::shared::*;
 
-/// Marks the cluster that `postgresql_client` uses. The facts of the plan that creates it are about the previous cluster.
+/// The file that marks the PostgreSQL cluster which suil uses. If the plan creates this file, the facts were read from
+/// the previous cluster.
 const CLUSTER_MARK: &str = "/main/chosen-by-suil";
 
 /// Whether a query has reached its database.
@@ -56,13 +57,13 @@ impl<T: Fields> Fields for SqlRow<T> {
     }
 }
 
-/// The state of something on a database server.
+/// The state of a database, a user or a grant. Each `String` is a reason for the plan to show.
 pub enum SqlAnswer<T> {
     Known(T),
     /// It does not exist, because its server or database does not.
-    Nowhere(String),
-    /// It may exist: the server does not answer, and an earlier operation starts it. The operation itself decides.
-    Later(String),
+    Missing(String),
+    /// It may exist: the server does not answer yet, and an earlier operation starts it. The statements check for themselves.
+    Unknown(String),
 }
 
 impl DatabaseServer {
@@ -71,10 +72,7 @@ impl DatabaseServer {
         FactRequest::typed::<SqlFact<T>>(SQL_FACT, [self.word(), database, query])
     }
 
-    /// Reads the answer to such a request.
-    ///
-    /// # Errors
-    /// The state is unknown, and no earlier operation of the plan changes that.
+    /// Reads the answer to a [`Self::request`]. A server that does not answer is a problem, unless the plan may start it.
     pub fn read_answer<T: Fields>(
         self,
         resource: &dyn Resource,
@@ -85,20 +83,20 @@ impl DatabaseServer {
         let chooses_cluster = |effect: &Effect| matches!(effect, Effect::Path(path) if path.ends_with(CLUSTER_MARK));
         if self == DatabaseServer::PostgreSql && effects.brought.iter().any(chooses_cluster) {
             let reason = "it is in another cluster then; the operation changes only what differs";
-            return Ok(SqlAnswer::Later(reason.to_owned()));
+            return Ok(SqlAnswer::Unknown(reason.to_owned()));
         }
 
         let title = self.title();
         let may_start = |id: &ResourceId| matches!(id.footprint().reach, Reach::Unit(_) | Reach::Program);
         match facts.require(resource, request)? {
             QueryState::Answered => facts.require(resource, request).map(SqlAnswer::Known),
-            QueryState::NoServer => Ok(SqlAnswer::Nowhere(format!("the node has no {title}"))),
+            QueryState::NoServer => Ok(SqlAnswer::Missing(format!("the node has no {title}"))),
             QueryState::NoDatabase => {
                 let database = request.args.get(1).map(String::as_str).unwrap_or_default();
-                Ok(SqlAnswer::Nowhere(format!("{title} has no database `{database}`")))
+                Ok(SqlAnswer::Missing(format!("{title} has no database `{database}`")))
             }
             QueryState::Stopped { .. } if effects.any_package() || effects.changed.iter().any(may_start) => {
-                Ok(SqlAnswer::Later(format!("{title} must run then; the operation changes only what differs")))
+                Ok(SqlAnswer::Unknown(format!("{title} must run then; the operation changes only what differs")))
             }
             QueryState::Stopped { said } => {
                 let (state, help) = match self.find_login_help(&said) {
@@ -119,32 +117,47 @@ impl<T> SqlAnswer<T> {
         if let SqlAnswer::Known(columns) = self { Some(columns) } else { None }
     }
 
-    /// What a change expects from earlier operations. With a precondition, a change is planned even if no difference is known.
+    /// Returns what a change expects from earlier operations, such as that they install the server.
     pub fn find_precondition(
         &self,
         resource: &dyn Resource,
         effects: &PlannedEffects,
     ) -> Result<Option<ChangeNote>, Problem> {
         match self {
-            SqlAnswer::Later(reason) => Ok(Some(ChangeNote::Precondition(reason.clone()))),
-            SqlAnswer::Nowhere(reason) if resource.is_wanted() => {
+            SqlAnswer::Unknown(reason) => Ok(Some(ChangeNote::Precondition(reason.clone()))),
+            SqlAnswer::Missing(reason) if resource.is_wanted() => {
                 expect_creation(resource, reason, None, effects).map(Some)
             }
-            SqlAnswer::Known(_) | SqlAnswer::Nowhere(_) => Ok(None),
+            SqlAnswer::Known(_) | SqlAnswer::Missing(_) => Ok(None),
         }
     }
 
-    /// The verb for an operation, and its name in a title. What may exist does not count as created by suil.
-    pub fn choose_verb(&self, is_found: bool) -> (OperationVerb, &'static str) {
-        let may_exist = is_found || matches!(self, SqlAnswer::Later(_));
-        if may_exist { (OperationVerb::Change, "change") } else { (OperationVerb::Create, "create") }
+    /// Chooses between creating and changing. If the object may already exist, suil must not record that it created it.
+    pub fn choose_verb(&self, is_found: bool) -> OperationVerb {
+        if is_found || matches!(self, SqlAnswer::Unknown(_)) { OperationVerb::Change } else { OperationVerb::Create }
+    }
+
+    /// Returns a change with the verb, the title and the precondition for a database or a user; the caller adds the rest.
+    /// `None` if the resource should be absent, and is.
+    pub fn begin_change(
+        &self,
+        resource: &dyn Resource,
+        is_found: bool,
+        effects: &PlannedEffects,
+    ) -> Result<Option<ResourceChange>, Problem> {
+        let judged_then = self.find_precondition(resource, effects)?;
+        let (verb, word) = match (self.choose_verb(is_found), resource.is_wanted()) {
+            (OperationVerb::Create, true) => (OperationVerb::Create, "create"),
+            (OperationVerb::Create, false) => return Ok(None),
+            (_, true) => (OperationVerb::Change, "change"),
+            (_, false) => (OperationVerb::Remove, "remove"),
+        };
+        let title = format!("{word} {} {}", resource.kind().replace('_', " "), resource.name());
+        Ok(Some(ResourceChange { verb, title, judged_then, ..ResourceChange::default() }))
     }
 }
 
-/// Explains why a resource is planned although its server or database does not exist yet.
-///
-/// # Errors
-/// No earlier operation of the plan creates it.
+/// Handles a missing server or database: returns a note if an earlier operation may create it, or else a problem.
 pub fn expect_creation(
     resource: &dyn Resource,
     reason: &str,
@@ -161,7 +174,7 @@ pub fn expect_creation(
     }))
 }
 
-/// Shows the statements that a server has planned; `None` if there are none.
+/// Shows the statements that a query has found to be necessary. `None` if there are none.
 pub fn show_steps(steps: &str) -> Option<TextDiff> {
     non_empty(steps).map(|steps| TextDiff { after: format!("{steps}\n"), ..TextDiff::default() })
 }

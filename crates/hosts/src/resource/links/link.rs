@@ -36,14 +36,14 @@ struct LinkAttributes {
 #[derive(Debug)]
 struct LinkResource {
     common: CommonAttributes,
-    /// `None`: absent.
+    /// `None` if the link should be absent.
     target: Option<LinkTarget>,
 }
 
 #[derive(Debug)]
 enum LinkTarget {
     Path(String),
-    /// The `release` of this name. Only the facts show its folder.
+    /// The name of a `release` resource. The folder of its current version is known only from the facts.
     Release(String),
 }
 
@@ -82,65 +82,62 @@ impl Resource for LinkResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let path = ("path", self.name());
-        match &self.target {
-            Some(LinkTarget::Path(target)) => PlainValue::from_texts([path, ("ensure", "present"), ("target", target)]),
-            Some(LinkTarget::Release(folder)) => {
-                PlainValue::from_texts([path, ("ensure", "present"), ("release", folder)])
-            }
-            None => PlainValue::from_texts([path, ("ensure", "absent")]),
-        }
+        let (key, target) = match &self.target {
+            Some(LinkTarget::Path(path)) => ("target", path),
+            Some(LinkTarget::Release(name)) => ("release", name),
+            None => return PlainValue::from_texts([("path", self.name()), ("ensure", "absent")]),
+        };
+        PlainValue::from_texts([("path", self.name()), ("ensure", "present"), (key, target)])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found: PathState = facts.require(self, &self.request())?;
+        let current: PathState = facts.require(self, &self.request())?;
         if self.target.is_none() {
-            return self.remove(&found, effects);
+            return self.remove(&current, effects);
         }
 
-        // A file makes room only if the node can keep its original.
-        let replaces_file = found.kind == PathType::File && found.size <= originals::LARGEST;
-        let replaces_folder = found.kind == PathType::Directory;
-        if !matches!(found.kind, PathType::Missing | PathType::Link) && !replaces_file && !replaces_folder {
-            return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
+        // A file is replaced only if it is small enough for the node to keep a copy.
+        let replaces_file = current.kind == PathType::File && current.size <= originals::LARGEST;
+        let replaces_folder = current.kind == PathType::Directory;
+        if !matches!(current.kind, PathType::Missing | PathType::Link) && !replaces_file && !replaces_folder {
+            return Err(path::wrong_type_problem(self, &current.kind, &current.kind));
         }
 
         let Some(target) = &self.find_target(facts) else {
             return Err(path::unknown_state_problem(self, "its `release` is not declared, or cannot be read"));
         };
-        if found.target.as_ref() == Some(target) && !force {
+        if current.target.as_ref() == Some(target) && !force {
             return Ok(Vec::new());
         }
-        // The facts about the paths below it are those of the old target, or of none.
-        let moves = (found.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
+        // With a new target, the facts about paths below the link are outdated.
+        let replaced = (current.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
 
         let quoted = shell::quote(self.name());
+        // An earlier operation, such as a package or a new home, may put a file at the path first.
         let may_get_file = effects.may_bring_skeleton(self.name()) || effects.may_bring_file(self.name());
-        let expects_file = found.kind == PathType::Missing && may_get_file;
-        let preparation = match found.kind {
+        let expects_file = current.kind == PathType::Missing && may_get_file;
+        let preparation = match current.kind {
             PathType::File => format!("put_replaced_file={quoted}\n"),
             PathType::Directory => path::RemovalCommand::EmptyFolder.to_script(self.name()),
-            _ if expects_file => {
-                format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n")
-            }
+            _ if expects_file => format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n"),
             _ => String::new(),
         };
 
         let help = "a link replaces only an empty folder: move the folder away on the node, or use another path";
         let obstacle = || Obstacle::new(["print_folder_content", self.name()], "the path is a directory", help);
 
-        let before = if replaces_file || replaces_folder { Some(found.kind.noun()) } else { found.target.clone() };
+        let before = if replaces_file || replaces_folder { Some(current.kind.noun()) } else { current.target.clone() };
         Ok(vec![ResourceChange {
             preparation,
             obstacles: Vec::from_iter(replaces_folder.then(obstacle)),
             made_parts: if expects_file { self.list_original_entry() } else { Vec::new() },
-            replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
-            verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
+            replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &current))),
+            verb: if current.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
             diff: ResourceDiff::of("target", before.as_deref(), Some(target)),
             action: OperationAction::call("put_link", [target.as_str(), self.name()]),
             judged_then: path::check_parent(self, self.name(), facts, effects)?,
-            brings: [Effect::Path(self.name().to_owned())].into_iter().chain(moves).collect(),
+            brings: [Effect::Path(self.name().to_owned())].into_iter().chain(replaced).collect(),
             guards_access: access_paths::is_access_path(self.name()),
             ..ResourceChange::default()
         }])
@@ -170,21 +167,23 @@ impl Resource for LinkResource {
 }
 
 impl LinkResource {
-    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
-        match found.kind {
+    fn remove(&self, current: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        match current.kind {
             PathType::Missing => Ok(path::build_expected_removal(self.name(), effects, path::RemovalCommand::File)),
             PathType::Link => {
-                let removal = path::build_removal(self.name(), found, path::RemovalCommand::File);
+                let removal = path::build_removal(self.name(), current, path::RemovalCommand::File);
                 Ok(vec![ResourceChange { removed_parts: self.list_original_entry(), ..removal }])
             }
-            _ => Err(path::wrong_type_problem(self, &found.kind, &found.kind)),
+            _ => Err(path::wrong_type_problem(self, &current.kind, &current.kind)),
         }
     }
 
+    /// The id under which the node records that it keeps a copy of the file that the link has replaced.
     fn list_original_entry(&self) -> Vec<ResourceId> {
         Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry())
     }
 
+    /// Returns the target as the link stores it. The path of a release is relative, if it is below the folder of the link.
     fn find_target(&self, facts: &Facts) -> Option<String> {
         match self.target.as_ref()? {
             LinkTarget::Path(target) => Some(target.clone()),
@@ -196,7 +195,6 @@ impl LinkResource {
         }
     }
 
-    /// The absolute path of the target.
     fn absolute_target(&self, facts: &Facts) -> Option<String> {
         let target = self.find_target(facts)?;
         let folder = path::parent_folder(self.name()).trim_end_matches('/');

@@ -1,4 +1,4 @@
-//! Puts back the file that a `link` has replaced.
+//! Restores the file that a `link` replaced, after the link has left the data. The node keeps a copy of such a file, its "original".
 
 use super::link::KIND;
 use crate::impl_declared;

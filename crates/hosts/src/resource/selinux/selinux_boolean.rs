@@ -29,7 +29,7 @@ struct BooleanAttributes {
 
 #[derive(Fields)]
 enum BooleanFact {
-    /// Each value is `on`, `off`, or empty if it is not set.
+    /// `now` is the running value and `saved` the value after a boot. Each is `on`, `off`, or empty if it is not set.
     #[field(state = "present")]
     Present { now: String, saved: String },
     #[field(state = "absent")]
@@ -42,7 +42,7 @@ const LOGIN_WORDS: [&str; 3] = ["ssh", "login", "home_dirs"];
 #[derive(Debug)]
 struct SelinuxBooleanResource {
     common: CommonAttributes,
-    /// `None`: the value that it had before suil changed it.
+    /// `None` restores the value that the boolean had before suil changed it.
     value: Option<bool>,
 }
 
@@ -75,6 +75,7 @@ impl Resource for SelinuxBooleanResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let BooleanFact::Present { now, saved } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
         let history = ValueHistory::read(&self.id(), facts);
+        // A removal restores the original value, unless the boolean already has it or no longer exists.
         let original = history.find_original(&saved).filter(|original| *original != saved && !now.is_empty());
         let Some(wanted) = self.value.map(format_value).or(original) else { return Ok(Vec::new()) };
 
@@ -89,7 +90,7 @@ impl Resource for SelinuxBooleanResource {
         let before = if saved.is_empty() { &now } else { &saved };
         let mut change = match self.value {
             None => history.record_removal(),
-            // The value is that of the policy or of another person, or a package brings the boolean.
+            // There is nothing to restore later if the saved value stays, or if the boolean does not exist yet.
             Some(_) if before == wanted || before.is_empty() => ResourceChange::default(),
             Some(_) => history.record_change(before, wanted),
         };

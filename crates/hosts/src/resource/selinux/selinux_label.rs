@@ -115,10 +115,9 @@ impl Resource for SelinuxLabelResource {
         }
 
         let found = &folder.rule;
-        let is_covered = self.rule.accepts(found, &found.effective) && !self.loses_to_outer_rule(found, effects);
-        let Some(mut change) = compare_rule(self, &self.rule, found, is_covered, facts, effects)? else {
-            return Ok(Vec::from_iter(self.compare_files(&folder)));
-        };
+        let has_right_type = self.rule.accepts(found, &found.effective) && !self.loses_to_outer_rule(found, effects);
+        let change = if has_right_type { None } else { compare_rule(self, &self.rule, found, facts, effects)? };
+        let Some(mut change) = change else { return Ok(Vec::from_iter(self.compare_files(&folder))) };
         change.guards_access = self.name().ends_with("/.ssh") && self.rule.type_name() != "ssh_home_t";
         add_tools(self, change, found, facts, effects)
     }
@@ -171,12 +170,13 @@ impl SelinuxLabelResource {
         Some((reason.to_owned(), help))
     }
 
-    /// The same if `over` does not allow suil to replace the folder's type.
+    /// Returns the reason and the help if `over` does not allow suil to replace the folder's current type.
     fn explain_foreign_type(&self, found: &FoundRule, facts: &Facts) -> Option<(String, &'static str)> {
-        let may_replace = self.over.as_ref()?.contains(&found.effective)
-            || found.effective.is_empty()
-            || self.rule.accepts(found, &found.effective)
-            || !found.saved.is_empty() && ValueHistory::read(&self.id(), facts).find_original(&found.saved).is_some();
+        let is_listed = self.over.as_ref()?.contains(&found.effective);
+        let is_set_by_suil =
+            !found.saved.is_empty() && ValueHistory::read(&self.id(), facts).find_original(&found.saved).is_some();
+        let may_replace =
+            is_listed || is_set_by_suil || found.effective.is_empty() || self.rule.accepts(found, &found.effective);
         let reason = format!("another program may need its type {}", found.effective);
         (!may_replace).then_some((reason, "use another folder, or set the type with `semanage fcontext`"))
     }

@@ -1,4 +1,4 @@
-//! `selinux_port`: the SELinux type of a port, which decides about the programs that may listen there.
+//! `selinux_port`: the SELinux type of a port, which decides which programs may listen on it.
 
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use crate::impl_declared;
@@ -87,12 +87,12 @@ impl Resource for SelinuxPortResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let PortFact::Present { rule, sshd } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
-        let is_covered = self.rule.accepts(&rule, &rule.effective);
-        let Some(change) = compare_rule(self, &self.rule, &rule, is_covered, facts, effects)? else {
+        if self.rule.accepts(&rule, &rule.effective) {
             return Ok(Vec::new());
-        };
+        }
+        let Some(change) = compare_rule(self, &self.rule, &rule, facts, effects)? else { return Ok(Vec::new()) };
 
-        // sshd would keep the port until its next start. After a change of its files, the operation asks it again.
+        // sshd would fail only at its next start. If the plan changes sshd's settings first, the operation checks this itself.
         if sshd && !effects.changed.iter().any(|id| id.name().starts_with("/etc/ssh/")) {
             let problem = self.problem("sshd could not listen on this port any more");
             return Err(problem.help("remove the port from the settings of sshd first"));

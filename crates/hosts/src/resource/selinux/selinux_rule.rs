@@ -1,4 +1,4 @@
-//! The shared parts of the kinds for SELinux: their facts, and the rules that give a type to a port or a folder.
+//! What the SELinux kinds share. A "rule" is a local entry of `semanage` that gives a type to a port or a folder.
 
 use super::value_history::ValueHistory;
 use crate::resource::shared::changes::package_transaction::{self, PackageAction, PackageStep, PackageTransaction};
@@ -8,7 +8,7 @@ use crate::resource::shared::*;
 /// The package with `semanage` on Debian, EL and openSUSE.
 const TOOLS_PACKAGE: &str = "policycoreutils-python-utils";
 
-/// The rule of a kind whose removal restores the value from before suil's change.
+/// Returns the removal rule of a kind whose removal restores the value that the node had before suil changed it.
 pub(super) const fn restore_with(build: fn(&ResourceId) -> BuiltResource, guard: RemovalGuard) -> RemovalRule {
     RemovalRule { creation: Creation::Stated, turn: RemovalTurn::Kernel, build, guard }
 }
@@ -35,10 +35,7 @@ pub(super) fn read_types(given: &GivenAttribute<'_>) -> Result<Vec<String>, Prob
     Ok(names)
 }
 
-/// Returns the note for a type or a boolean that the policy lacks.
-///
-/// # Errors
-/// No earlier package can bring it.
+/// Handles a type or a boolean that the policy lacks: returns a note if an earlier package may bring it, or else a problem.
 pub(super) fn expect_from_package(
     resource: &dyn Resource,
     what: &str,
@@ -55,7 +52,7 @@ pub(super) fn expect_from_package(
 /// The desired state of a port or a folder.
 #[derive(Debug)]
 pub(super) enum WantedRule {
-    /// It has this type, or one of `instead`.
+    /// The port or folder has the type `name`, or one of the types in `instead`.
     Type {
         name: String,
         instead: Vec<String>,
@@ -104,7 +101,7 @@ impl WantedRule {
         if let WantedRule::Type { name, .. } = self { name } else { "" }
     }
 
-    /// True if `type_name` does the job.
+    /// True if `type_name` is the wanted type, its canonical name in the policy, or one of the types in `instead`.
     pub fn accepts(&self, found: &FoundRule, type_name: &str) -> bool {
         let WantedRule::Type { name, instead } = self else { return false };
         !type_name.is_empty() && instead.iter().chain([name, &found.wanted]).any(|good| good == type_name)
@@ -124,54 +121,44 @@ impl WantedRule {
     }
 }
 
-/// Returns the change of the rule, if it needs one. `is_covered`: the subject has a good type already.
-///
-/// # Errors
-/// The policy lacks the type.
+/// Returns the change of the rule, if it needs one. The caller has checked that the current type is not acceptable.
 pub(super) fn compare_rule(
     subject: &impl RuleSubject,
     rule: &WantedRule,
     found: &FoundRule,
-    is_covered: bool,
     facts: &Facts,
     effects: &PlannedEffects,
 ) -> Result<Option<ResourceChange>, Problem> {
-    if is_covered {
-        return Ok(None);
-    }
-
     let history = ValueHistory::read(&subject.id(), facts);
-    let new = match rule {
+    let new_type = match rule {
         WantedRule::Type { name, .. } if found.wanted.is_empty() => name,
         WantedRule::Type { .. } => &found.wanted,
         WantedRule::Absent => "",
         WantedRule::Original => history.find_original(&found.saved).unwrap_or(&found.saved),
     };
     let (verb, word, recorded) = match subject.is_wanted() {
-        true if found.saved.is_empty() => (OperationVerb::Create, "set", history.record_change("", new)),
-        true => (OperationVerb::Change, "set", history.record_change(&found.saved, new)),
-        false if new == found.saved => return Ok(None),
-        false if new.is_empty() => (OperationVerb::Remove, "remove", history.record_removal()),
+        true if found.saved.is_empty() => (OperationVerb::Create, "set", history.record_change("", new_type)),
+        true => (OperationVerb::Change, "set", history.record_change(&found.saved, new_type)),
+        false if new_type == found.saved => return Ok(None),
+        false if new_type.is_empty() => (OperationVerb::Remove, "remove", history.record_removal()),
         false => (OperationVerb::Change, "restore", history.record_removal()),
     };
 
-    let is_unknown = subject.is_wanted() && found.wanted.is_empty();
+    let policy_lacks_type = subject.is_wanted() && found.wanted.is_empty();
+    let note = policy_lacks_type.then(|| expect_from_package(subject, &format!("type `{new_type}`"), effects));
     let before = if subject.is_wanted() { &found.effective } else { &found.saved };
     Ok(Some(ResourceChange {
         verb,
         title: format!("{word} the SELinux type of {}", subject.describe()),
-        diff: ResourceDiff::of("type", non_empty(before), non_empty(new)),
-        action: subject.build_action(new),
+        diff: ResourceDiff::of("type", non_empty(before), non_empty(new_type)),
+        action: subject.build_action(new_type),
         undo: Undo::runs(subject.build_action(&found.saved).to_script()),
-        judged_then: is_unknown.then(|| expect_from_package(subject, &format!("type `{new}`"), effects)).transpose()?,
+        judged_then: note.transpose()?,
         ..recorded
     }))
 }
 
-/// Returns `change`, after the installation of `semanage` if the node lacks it.
-///
-/// # Errors
-/// suil knows no package tool of the node.
+/// Returns `change`, preceded by the installation of `semanage` if the node lacks it.
 pub(super) fn add_tools(
     subject: &dyn Resource,
     change: ResourceChange,
@@ -189,7 +176,7 @@ pub(super) fn add_tools(
 
     let step = PackageStep::new(PackageAction::Install, TOOLS_PACKAGE);
     let install = ResourceChange {
-        // With another verb, the rule of a removal would leave the node's list already here.
+        // For a removal, any verb but `Run` would make the node forget the rule before it is really removed.
         verb: if subject.is_wanted() { OperationVerb::Create } else { OperationVerb::Run },
         title: format!("install {TOOLS_PACKAGE}, which has semanage"),
         action: ActionCode::Packages(PackageTransaction::new(tool, vec![step])).into(),

@@ -1,6 +1,7 @@
 //! The value that a setting of SELinux had before suil changed it, so that `--prune` can restore it.
 //!
-//! It is an entry of the node's list, with the name `KIND NAME: BEFORE AFTER`.
+//! The node records it in its list of managed resources, as an entry such as `selinux_boolean ftpd_use_nfs: off on`,
+//! which has the original value and the value that suil set.
 
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::{Facts, ResourceChange, ResourceId};
@@ -10,33 +11,35 @@ const ENTRY_KIND: &str = "selinux_change";
 /// The entries of one resource. An empty value means that the node had no rule.
 pub(super) struct ValueHistory {
     /// The text of each entry before its values.
-    start: String,
+    prefix: String,
     entries: Vec<ResourceId>,
 }
 
 impl ValueHistory {
     pub fn read(id: &ResourceId, facts: &Facts) -> ValueHistory {
-        let start = format!("{id}: ");
-        let is_own = |entry: &&ResourceId| entry.name().strip_prefix(&start).is_some_and(|rest| !rest.contains(':'));
-        let entries = NodeMemory::read(facts).managed.list_kind(ENTRY_KIND).filter(is_own).cloned().collect();
-        ValueHistory { start, entries }
+        let prefix = format!("{id}: ");
+        let is_for_id =
+            |entry: &&ResourceId| entry.name().strip_prefix(&prefix).is_some_and(|values| !values.contains(':'));
+        let entries = NodeMemory::read(facts).managed.list_kind(ENTRY_KIND).filter(is_for_id).cloned().collect();
+        ValueHistory { prefix, entries }
     }
 
-    /// Returns the value before suil's first change. `None` if `saved` is not from suil.
+    /// Returns the value before suil's first change. `None` if suil did not set the current value, `saved`.
     pub fn find_original(&self, saved: &str) -> Option<&str> {
-        let mut pairs = self.entries.iter().filter_map(|entry| entry.name().strip_prefix(&self.start)?.split_once(' '));
+        let mut pairs =
+            self.entries.iter().filter_map(|entry| entry.name().strip_prefix(&self.prefix)?.split_once(' '));
         pairs.find(|(_, after)| *after == saved).map(|(before, _)| before)
     }
 
-    /// Returns a change that records the step from `saved` to `wanted`, and does nothing else yet.
+    /// Returns a change that only records the step from `saved` to `wanted`. The caller adds its title and action.
     pub fn record_change(&self, saved: &str, wanted: &str) -> ResourceChange {
         let original = self.find_original(saved).unwrap_or(saved);
-        let entry = ResourceId::new(ENTRY_KIND, &format!("{}{original} {wanted}", self.start));
+        let entry = ResourceId::new(ENTRY_KIND, &format!("{}{original} {wanted}", self.prefix));
         let removed_parts = self.entries.iter().filter(|old| **old != entry).cloned().collect();
         ResourceChange { creates: true, made_parts: vec![entry], removed_parts, ..ResourceChange::default() }
     }
 
-    /// Returns a change that removes the entries, and does nothing else yet.
+    /// Returns a change that only removes the entries. The caller adds its title and action.
     pub fn record_removal(&self) -> ResourceChange {
         ResourceChange { removed_parts: self.entries.clone(), ..ResourceChange::default() }
     }
