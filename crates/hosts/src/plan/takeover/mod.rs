@@ -92,13 +92,13 @@ impl Takeover {
     fn describe_private_settings(&self, names: &[&str]) -> String {
         let count = format_count(names.len(), "private setting");
         let is_lost = |public: &&str| names.iter().any(|name| name.split(' ').any(|word| word == *public));
-        let lost: Vec<&str> = self.settings.public_names.iter().map(String::as_str).filter(is_lost).collect();
+        let lost: Vec<&str> = self.settings.public.names.iter().map(String::as_str).filter(is_lost).collect();
 
         if lost.is_empty() { count } else { format!("{count}, including {}", lost.join(", ")) }
     }
 
     fn may_show(&self, text: &str) -> bool {
-        self.settings.are_public || self.public_words.covers(text)
+        self.settings.public.are_all || self.public_words.covers(text)
     }
 
     fn format_values(&self, name: &str, values: &[String]) -> String {

@@ -70,7 +70,7 @@ impl Takeover {
 
         // A command with a password may get private settings for any user.
         let mut public_readings = Vec::new();
-        if !self.settings.are_public && !mask.is_in(reading.as_bytes()) {
+        if !self.settings.public.are_all && !mask.is_in(reading.as_bytes()) {
             let closing: String = operations.iter().map(|operation| build_closing(operation, mask)).collect();
             let as_nobody = format!(
                 "{closing}printf '%s\\n' {} | setpriv --reuid 65534 --regid 65534 --clear-groups sh -s\n",

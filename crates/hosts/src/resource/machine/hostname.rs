@@ -2,6 +2,7 @@
 
 use crate::impl_declared;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "hostname",
@@ -14,7 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &["awk"],
     failure: FailedChange::Restored,
     undo: UndoRule::Saves(|_| vec![NodeState::Value("hostname", "-".to_owned())]),
-    // Each node has such a setting.
+    // A node always has a host name, so there is nothing to remove.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -39,12 +40,7 @@ fn request_hostname() -> FactRequest {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let is_label = |label: &str| {
-        (1..=63).contains(&label.len())
-            && !label.starts_with('-')
-            && !label.ends_with('-')
-            && label.bytes().all(|b| b.is_ascii_alphanumeric() || b == b'-')
-    };
+    let is_label = |label: &str| regex_is_match!("^[A-Za-z0-9]([A-Za-z0-9-]{0,61}[A-Za-z0-9])?$", label);
     if from.name.len() > 64 || !from.name.split('.').all(is_label) {
         return Err(from
             .problem("this is not a valid hostname")
@@ -105,7 +101,8 @@ impl HostnameResource {
         format!("127.0.1.1 {}", self.name())
     }
 
-    /// The line of 127.0.1.1 in /etc/hosts, if it has another name than the node and no other line has the node's name.
+    /// Debian maps the host name to 127.0.1.1 in /etc/hosts. Returns that line if it needs the new name, because no line
+    /// has the name yet.
     fn find_old_line(&self, hosts: &[String]) -> Option<String> {
         let is_known = hosts.iter().any(|line| line.split_whitespace().skip(1).any(|name| name == self.name()));
         let line = hosts.iter().find(|line| line.split_whitespace().next() == Some("127.0.1.1"))?;

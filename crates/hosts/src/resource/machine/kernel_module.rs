@@ -1,7 +1,11 @@
 //! `kernel_module`: loads a kernel module now, and at every boot through a file in /etc/modules-load.d.
+//!
+//! This is the example to copy for a new kind. It has one type each for the attributes that a user declares, for the *fact* that the
+//! node reports, and for the resource that compares the two. The shell functions that it names are in `collector/machine/`.
 
 use crate::impl_declared;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "kernel_module",
@@ -30,10 +34,11 @@ struct KernelModuleAttributes {
     now: bool,
 }
 
+/// The answer of the shell function `facts_kernel_module`.
 #[derive(Fields)]
 struct KernelModuleFact {
     loaded: LoadState,
-    /// True if it is loaded at boot.
+    /// True if the module is loaded at boot.
     saved: bool,
 }
 
@@ -52,7 +57,7 @@ struct KernelModuleResource {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    if from.name.starts_with('-') || !from.name.bytes().all(|b| b.is_ascii_alphanumeric() || b"_-".contains(&b)) {
+    if !regex_is_match!("^[A-Za-z0-9_][A-Za-z0-9_-]*$", from.name) {
         return Err(from
             .problem("this is not a valid name of a kernel module")
             .expected("expected letters, digits, `_` and `-`"));
@@ -63,6 +68,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 impl_declared!(KernelModuleResource, KIND.name);
 
 impl Resource for KernelModuleResource {
+    /// The kernel treats `-` and `_` in a name as the same character.
     fn normal_name(&self) -> String {
         self.name().replace('-', "_")
     }
@@ -92,11 +98,12 @@ impl Resource for KernelModuleResource {
         if fact.saved != is_wanted {
             diff.add("saved", Some(format_flag(fact.saved)), Some(format_flag(is_wanted)));
         }
-        if diff.attributes.is_empty() && !(force && is_wanted) {
+        let is_forced = force && is_wanted;
+        if diff.attributes.is_empty() && !is_forced {
             return Ok(Vec::new());
         }
 
-        let (verb, word, function) = match self.attributes.ensure {
+        let (verb, title_verb, function) = match self.attributes.ensure {
             Ensure::Present => (OperationVerb::Change, "load", "kernel_module_load"),
             Ensure::Absent => (OperationVerb::Remove, "unload", "kernel_module_unload"),
         };
@@ -105,13 +112,14 @@ impl Resource for KernelModuleResource {
             verb,
             creates: !fact.saved,
             replaces: vec![ReplacedFile::new(&file, if fact.saved { FoundFile::Size(0) } else { FoundFile::Missing })],
-            title: format!("{word} the kernel module {}", self.name()),
+            title: format!("{title_verb} the kernel module {}", self.name()),
             diff,
             action: OperationAction::call(function, [self.name(), if now { "now" } else { "later" }]),
             ..ResourceChange::default()
         }])
     }
 
+    /// Changes the fact to what the node would report after the change.
     fn simulate(&self, facts: &mut Facts) {
         facts.simulate(&self.request(), |fact: &mut KernelModuleFact| {
             fact.saved = self.attributes.ensure.is_present();

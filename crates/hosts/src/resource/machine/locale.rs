@@ -14,7 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Restored,
     undo: UndoRule::BY_CHANGE,
-    // Each node has such a setting.
+    // A node always has a locale, so there is nothing to remove.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -66,7 +66,7 @@ impl Resource for LocaleResource {
 
         let fact: LocaleFact = facts.require(self, &self.request())?;
         let (found, wanted) = (non_empty(fact.lang.trim_matches('"')), normalize_locale(self.name()));
-        // musl always has this one, and no program to list it.
+        // Alpine's libc, musl, always has C.UTF-8, but no program that lists it.
         let is_built_in = facts.family == "alpine" && wanted == "c.utf8";
         let is_generated = is_built_in || fact.have.iter().any(|locale| normalize_locale(locale) == wanted);
 
@@ -110,8 +110,8 @@ impl LocaleResource {
 /// The name in the spelling of the system's files: `en_US.utf8` becomes `en_US.UTF-8`.
 fn spell_charset(name: &str) -> String {
     let Some((language, rest)) = name.split_once('.') else { return name.to_owned() };
-    let (charset, variant) = rest.split_once('@').map_or((rest, String::new()), |(c, v)| (c, format!("@{v}")));
-    let plain = charset.to_ascii_lowercase().replace('-', "");
+    let (charset, variant) = rest.split_at(rest.find('@').unwrap_or(rest.len()));
+    let plain = normalize_locale(charset);
     let charset = match plain.strip_prefix("iso8859") {
         _ if plain == "utf8" => "UTF-8".to_owned(),
         Some(part) if !part.is_empty() => format!("ISO-8859-{part}"),
@@ -120,7 +120,7 @@ fn spell_charset(name: &str) -> String {
     format!("{language}.{charset}{variant}")
 }
 
-/// `locale -a` writes `en_US.utf8` for `en_US.UTF-8`.
+/// The form in which names are compared, because `locale -a` writes `en_US.utf8` for `en_US.UTF-8`.
 fn normalize_locale(name: &str) -> String {
     name.to_ascii_lowercase().replace('-', "")
 }

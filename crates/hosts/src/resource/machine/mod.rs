@@ -8,5 +8,6 @@ pub(super) mod sysctl;
 mod sysctl_value;
 pub(super) mod timezone;
 
-/// The normal name of a setting that a machine has once, so that two declarations with different values conflict.
+/// The `normal_name` of a setting that exists once on a machine, such as its time zone. All declarations of the kind share
+/// this name, so two different values conflict.
 const ONLY_ONE: &str = "of the machine";

@@ -16,7 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::Never("an undo does not restart the machine"),
-    // It leaves nothing that suil knows.
+    // A reboot leaves nothing behind that could be removed.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -86,7 +86,7 @@ impl Resource for RebootResource {
 
         let fact: RebootFact = facts.require(self, &RebootFact::request())?;
         if fact.required {
-            return Ok(vec![self.change(Some(&fact.why))]);
+            return Ok(vec![self.build_reboot(Some(&fact.why))]);
         }
         if !effects.any_package() {
             return Ok(Vec::new());
@@ -96,7 +96,7 @@ impl Resource for RebootResource {
         Ok(vec![ResourceChange {
             judged_then: Some(ChangeNote::Advice(condition.to_owned())),
             guard: Some(CommandGuard::only_if_restart_is_required()),
-            ..self.change(None)
+            ..self.build_reboot(None)
         }])
     }
 
@@ -113,23 +113,19 @@ impl Resource for RebootResource {
 
 impl TriggerRules for RebootResource {
     fn triggers(&self) -> Vec<ResourceTrigger> {
-        self.attributes
-            .triggered_by
-            .iter()
-            .cloned()
-            .map(|on| ResourceTrigger { on, action: TriggerAction::Run })
-            .collect()
+        let to_trigger = |id: &ResourceId| ResourceTrigger { on: id.clone(), action: TriggerAction::Run };
+        self.attributes.triggered_by.iter().map(to_trigger).collect()
     }
 
     fn fire(&self, _what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        // A restart that may turn out not to be required does not replace this one.
+        // One reboot is enough. A planned reboot with a guard may be skipped, though, so the trigger still needs its own.
         let is_certain = own_changes.iter().any(|change| change.guard.is_none());
-        (!is_certain).then(|| self.change(None))
+        (!is_certain).then(|| self.build_reboot(None))
     }
 }
 
 impl RebootResource {
-    fn change(&self, reason: Option<&str>) -> ResourceChange {
+    fn build_reboot(&self, reason: Option<&str>) -> ResourceChange {
         let timeout = self.attributes.timeout;
         let test = self.attributes.test.as_deref().filter(|test| !test.trim().is_empty());
 

@@ -1,11 +1,14 @@
-//! `sysctl`: a value in the running kernel, and its line in a file of /etc/sysctl.d.
+//! `sysctl`: sets a kernel parameter in the running kernel, and saves it as a line of a file in /etc/sysctl.d.
+//!
+//! At boot, the last line for a key wins. If another file would override the value, suil saves it again in a file that is read last.
 
 use super::sysctl_value::{
-    LaterLine, find_interface, find_later_line, find_saved_value, has_value, is_same_value, is_word_for_number,
-    normalize_value, read_key, swap_separators,
+    BootLine, SYSCTL_CONF, find_interface, find_later_line, find_saved_value, has_value, is_read_after, is_same_value,
+    is_word_for_number, normalize_value, read_key, swap_separators,
 };
 use crate::impl_declared;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -46,18 +49,18 @@ struct SysctlAttributes {
 struct SysctlFact {
     #[field(flatten)]
     kernel: KernelValue,
-    /// The lines of the key in its own file.
+    /// The lines for the key in `file`.
     lines: String,
-    /// The lines of the key in all files of a boot, each after its path and number.
+    /// The lines for the key in all files that are read at boot, as `PATH:NUMBER:TEXT`.
     later: String,
-    /// The same for the file of ufw.
+    /// The lines for the key in the firewall ufw's own sysctl file, in the same form.
     ufw: String,
-    /// The path by which a boot reads its file. It is empty if the boot does not, so that all other files are later.
+    /// The path under which `file` is read at boot, for example a symlink. Empty if the file is not read.
     read_as: Option<String>,
     /// The kernel module that provides the key.
     module: String,
     module_saved: ModuleAtBoot,
-    /// A bridge of Docker or Podman.
+    /// The name of a network bridge of Docker or Podman; empty if the node has none.
     bridge: String,
 }
 
@@ -69,31 +72,38 @@ enum KernelValue {
     Present { value: String },
 }
 
-/// Whether a boot loads the module.
+/// Whether the kernel module that provides the key is loaded at boot.
 #[derive(Clone, Copy, PartialEq, Eq, Choice)]
 enum ModuleAtBoot {
     Yes,
     No,
-    /// Through the file of this key.
+    /// It is loaded by the file that suil wrote for this key.
     Own,
 }
 
 /// The default file for keys.
 pub const FILE: &str = "/etc/sysctl.d/90-suil.conf";
 
-/// Read after the files of others, for keys that one of those sets as well.
+/// The file for keys that another file in /etc/sysctl.d would override. Its name sorts last.
 const LAST_FILE: &str = "/etc/sysctl.d/zz-suil.conf";
+
+/// Why the value in `file` would not be in effect after a boot.
+enum BootOverride {
+    FileIsNotRead,
+    Line(BootLine),
+}
 
 #[derive(Debug)]
 struct SysctlResource {
     common: CommonAttributes,
+    /// The name in its dotted form.
+    key: String,
     /// Without a `value`, the line is removed, and the running kernel keeps its value.
     attributes: SysctlAttributes,
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-/:@".contains(c);
-    if !from.name.chars().all(is_allowed) || from.name.split(['.', '/']).any(str::is_empty) {
+    if !regex_is_match!("^[A-Za-z0-9_:@-]+([./][A-Za-z0-9_:@-]+)*$", from.name) {
         return Err(from
             .problem("this is not a valid sysctl key")
             .expected("expected a key such as `net.ipv4.ip_forward`"));
@@ -105,7 +115,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     } else if attributes.value.is_none() {
         return Err(from.attribute_problem("value", "is missing").expected("expected `value = …`"));
     }
-    Ok(Arc::new(SysctlResource { common: from.common(from.name)?, attributes }))
+    Ok(Arc::new(SysctlResource { common: from.common(from.name)?, key: read_key(from.name), attributes }))
 }
 
 fn read_value(given: &GivenAttribute<'_>) -> Result<String, Problem> {
@@ -116,7 +126,7 @@ fn read_value(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     Ok(normalize_value(&value))
 }
 
-/// Separates a key from its file in an entry of the node's list, if the file is not the usual one.
+/// A node lists the resources that suil manages on it. A key outside the default file is listed as `KEY in FILE`.
 const IN_FILE: &str = " in ";
 
 fn build_removal(id: &ResourceId) -> BuiltResource {
@@ -128,7 +138,7 @@ impl_declared!(SysctlResource, KIND.name);
 
 impl Resource for SysctlResource {
     fn normal_name(&self) -> String {
-        self.key()
+        self.key.clone()
     }
 
     fn list_entry(&self) -> ResourceId {
@@ -143,88 +153,78 @@ impl Resource for SysctlResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let mut wanted = PlainValue::from_iter([
-            ("key", PlainValue::from(self.key())),
-            ("file", PlainValue::from(&self.attributes.file)),
-        ]);
-        match &self.attributes.value {
-            Some(value) => wanted.set("value", value),
-            None => wanted.set("ensure", "absent"),
-        }
-        wanted
+        let SysctlAttributes { value, file, .. } = &self.attributes;
+        let state = value.as_deref().map_or(("ensure", "absent"), |value| ("value", value));
+        PlainValue::from_texts([("key", self.key.as_str()), ("file", file), state])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: SysctlFact = facts.require(self, &self.request())?;
-        let (key, saved) = (self.key(), find_saved_value(&fact.lines, &self.key()));
-        let Some(value) = &self.attributes.value else { return Ok(Vec::from_iter(self.remove(saved, &fact))) };
-
-        let running = fact.find_running_value();
+        let SysctlAttributes { value, file, now, .. } = &self.attributes;
+        let Some(value) = value else { return Ok(Vec::from_iter(self.remove(&fact))) };
         self.check_value(value, &fact)?;
-        let is_set = running.as_ref().is_some_and(|running| has_value(running, value));
-        let sets_now = self.attributes.now && (!is_set || force);
-        // A value that is only saved does not load a module: it may be meant for the case that another program does.
-        let module = fact.find_module(effects).filter(|_| running.is_some() || self.attributes.now);
 
+        let (running, saved) = (fact.find_running_value(), find_saved_value(&fact.lines, &self.key));
+        let sets_now = *now && (force || !fact.runs_with(value));
+        // A value that is only saved does not load a module: it may be meant for the case that another program does.
+        let module = if *now || running.is_some() { fact.find_module(effects) } else { None };
         let mut change = ResourceChange {
-            title: format!("set {key} to {value}"),
+            title: format!("set {} to {value}", self.key),
             creates: saved.is_none(),
-            guards_access: access_paths::is_access_sysctl(&key),
-            brings: vec![Effect::Path(self.attributes.file.clone())],
+            guards_access: access_paths::is_access_sysctl(&self.key),
+            brings: vec![Effect::Path(file.clone())],
             undo: Undo::saves(sets_now.then(|| NodeState::Value("sysctl", self.proc_path()))),
             ..ResourceChange::default()
         };
-        let mut script = String::new();
 
         // The kernel comes first, so that a value that it refuses is not saved for the next boot.
         if sets_now && running.is_none() {
             change.judged_then = Some(self.explain_missing_key(module, effects)?);
-            script.extend(module.map(|module| format!("modprobe {}\n", shell::quote(module))));
+            if let Some(module) = module {
+                add_command(&mut change, ["modprobe", module]);
+            }
         }
         if sets_now {
-            script += &format!("sysctl_now {}\n", shell::join([self.proc_path().as_str(), value]));
+            add_command(&mut change, ["sysctl_now", &self.proc_path(), value]);
         }
 
         if force || saved.as_ref().is_none_or(|saved| !is_same_value(saved, value)) {
             change.diff.add("saved", saved.as_deref(), Some(value));
-            change.replaces.push(to_replaced_file(&self.attributes.file));
-            script += &format!("sysctl_save {}\n", shell::join([self.attributes.file.as_str(), &key, value]));
+            self.save_in(file, &mut change);
         }
         if sets_now {
             change.diff.add("now", running.as_deref(), Some(value));
-        } else if is_set && !script.is_empty() {
+        } else if fact.runs_with(value) && change.diff.has("saved") {
             change.judged_then = Some(ChangeNote::Advice("the running kernel has this value already".to_owned()));
         }
 
-        let last_file = last_file(facts);
-        if let Some(before) = self.describe_other_boot_value(&fact, value, last_file)? {
-            change.diff.add("after a boot", Some(&before), Some(value));
-            change.replaces.push(to_replaced_file(last_file));
-            script += &format!("sysctl_save {}\n", shell::join([last_file, &key, value]));
+        if let Some(boot_override) = self.find_boot_override(&fact, value) {
+            // Alpine has no systemd, and reads /etc/sysctl.conf after all other files.
+            let last_file = if facts.family == "alpine" { SYSCTL_CONF } else { LAST_FILE };
+            change.diff.add("after a boot", Some(&self.describe_override(boot_override, last_file)?), Some(value));
+            self.save_in(last_file, &mut change);
         }
+
         if let Some(module) = module
             && fact.module_saved == ModuleAtBoot::No
         {
             change.diff.add("module at boot", None, Some(module));
             change.replaces.push(ReplacedFile::new(&self.module_file(), FoundFile::Missing));
-            script += &format!("sysctl_save_module {}\n", shell::join([&self.module_file(), module]));
+            add_command(&mut change, ["sysctl_save_module", &self.module_file(), module]);
         }
 
-        if script.is_empty() {
-            return Ok(Vec::new());
-        }
-        Ok(vec![ResourceChange { action: OperationAction::script(script), ..change }])
+        Ok(if change.diff.attributes.is_empty() { Vec::new() } else { vec![change] })
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
         self.attributes.value.is_some().then(|| self.request())
     }
 
-    /// ufw starts after systemd-sysctl, and loads a file of its own.
+    /// Reports a different value in ufw's own sysctl file, which is loaded after all others at boot.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let fact: SysctlFact = facts.read(&self.request()).ok()?;
         let value = self.attributes.value.as_ref()?;
-        let line = find_later_line(&fact.ufw, &self.key(), "").filter(|line| !is_same_value(&line.value, value))?;
+        let line = find_later_line(&fact.ufw, &self.key, "").filter(|line| !is_same_value(&line.value, value))?;
 
         let problem = self
             .problem(&format!("ufw sets it to {} at boot", line.value))
@@ -235,8 +235,8 @@ impl Resource for SysctlResource {
 
     fn simulate(&self, facts: &mut Facts) {
         facts.simulate(&self.request(), |fact: &mut SysctlFact| {
-            let key = self.key();
-            fact.lines = keep_lines(&fact.lines, |line| find_saved_value(line, &key).is_none());
+            let key = &self.key;
+            fact.lines = keep_lines(&fact.lines, |line| find_saved_value(line, key).is_none());
             let Some(value) = &self.attributes.value else {
                 fact.later = keep_lines(&fact.later, |line| !line.starts_with(LAST_FILE));
                 fact.module_saved = ModuleAtBoot::No;
@@ -249,11 +249,10 @@ impl Resource for SysctlResource {
                 fact.kernel = KernelValue::Present { value: value.clone() };
             }
 
-            let last_file = match self.find_later_line(fact) {
-                None if !self.find_boot_name(fact).is_empty() => return,
-                Some(line) if is_same_value(&line.value, value) => return,
-                Some(line) if line.path == "/etc/sysctl.conf" => "/etc/sysctl.conf",
-                _ => LAST_FILE,
+            let last_file = match self.find_boot_override(fact, value) {
+                None => return,
+                Some(BootOverride::Line(line)) if line.path == SYSCTL_CONF => SYSCTL_CONF,
+                Some(_) => LAST_FILE,
             };
             fact.later += &format!("\n{last_file}:999999:{key} = {value}\n");
         });
@@ -264,13 +263,9 @@ fn keep_lines(text: &str, stays: impl Fn(&&str) -> bool) -> String {
     text.lines().filter(stays).map(|line| format!("{line}\n")).collect()
 }
 
-fn to_replaced_file(path: &str) -> ReplacedFile {
-    ReplacedFile::new(path, if [FILE, LAST_FILE].contains(&path) { FoundFile::Missing } else { FoundFile::Unknown })
-}
-
-/// The file that is read last at boot. Without systemd, that is /etc/sysctl.conf.
-fn last_file(facts: &Facts) -> &'static str {
-    if facts.family == "alpine" { "/etc/sysctl.conf" } else { LAST_FILE }
+/// Appends a command to the script of `change`.
+fn add_command<'a>(change: &mut ResourceChange, words: impl IntoIterator<Item = &'a str>) {
+    change.action.surround("", &(shell::join(words) + "\n"));
 }
 
 impl SysctlFact {
@@ -281,6 +276,10 @@ impl SysctlFact {
         }
     }
 
+    fn runs_with(&self, value: &str) -> bool {
+        self.find_running_value().is_some_and(|running| has_value(&running, value))
+    }
+
     /// The kernel module that provides the key, unless an earlier operation loads it.
     fn find_module(&self, effects: &PlannedEffects) -> Option<&str> {
         let is_planned = effects.changed.contains(&ResourceId::new(super::kernel_module::KIND.name, &self.module));
@@ -289,96 +288,90 @@ impl SysctlFact {
 }
 
 impl SysctlResource {
-    fn key(&self) -> String {
-        read_key(&self.common.name)
-    }
-
     fn proc_path(&self) -> String {
-        format!("/proc/sys/{}", swap_separators(&self.key()))
+        format!("/proc/sys/{}", swap_separators(&self.key))
     }
 
     fn request(&self) -> FactRequest {
-        FactRequest::typed::<SysctlFact>("sysctl", [self.key().as_str(), &self.proc_path(), &self.attributes.file])
+        FactRequest::typed::<SysctlFact>("sysctl", [self.key.as_str(), &self.proc_path(), &self.attributes.file])
     }
 
-    fn find_later_line(&self, fact: &SysctlFact) -> Option<LaterLine> {
-        find_later_line(&fact.later, &self.key(), self.find_boot_name(fact))
-    }
-
-    fn find_boot_name<'a>(&'a self, fact: &'a SysctlFact) -> &'a str {
-        fact.read_as.as_ref().unwrap_or(&self.attributes.file)
-    }
-
-    /// Each key has a file of its own, so that the module is loaded until its last key is removed.
+    /// Each key has its own file in /etc/modules-load.d, so that a module is loaded until its last key is removed.
     fn module_file(&self) -> String {
-        format!("/etc/modules-load.d/suil-{}.conf", self.key().replace('/', "."))
+        format!("/etc/modules-load.d/suil-{}.conf", self.key.replace('/', "."))
     }
 
-    /// Describes what the next boot makes of the key, if that is not `value`.
-    ///
-    /// # Errors
-    /// The line that decides is read after `last_file`.
-    fn describe_other_boot_value(
-        &self,
-        fact: &SysctlFact,
-        value: &str,
-        last_file: &str,
-    ) -> Result<Option<String>, Problem> {
-        let key = self.key();
+    /// The last line for the key in the files that are read after `file` at boot.
+    fn find_later_line(&self, fact: &SysctlFact) -> Option<BootLine> {
+        find_later_line(&fact.later, &self.key, fact.read_as.as_ref().unwrap_or(&self.attributes.file))
+    }
+
+    fn find_boot_override(&self, fact: &SysctlFact, value: &str) -> Option<BootOverride> {
         match self.find_later_line(fact) {
-            None if self.find_boot_name(fact).is_empty() => {
-                Ok(Some(format!("not set, because {} is not read", self.attributes.file)))
-            }
-            None => Ok(None),
-            Some(line) if is_same_value(&line.value, value) => Ok(None),
-            Some(line) if find_later_line(&format!("{}:1:{key}={value}", line.path), &key, last_file).is_some() => {
-                Err(self.later_line_problem(&line))
-            }
-            Some(line) => Ok(Some(format!("{} by {}:{}", line.value, line.path, line.number))),
+            Some(line) => (!is_same_value(&line.value, value)).then_some(BootOverride::Line(line)),
+            None => (fact.read_as.as_deref() == Some("")).then_some(BootOverride::FileIsNotRead),
         }
     }
 
-    /// Removes the lines of the key from suil's files; `None` if no file has one. The kernel's earlier value is not
-    /// known, so it keeps the current one.
-    fn remove(&self, saved: Option<String>, fact: &SysctlFact) -> Option<ResourceChange> {
-        let last = self.find_later_line(fact).filter(|line| line.path == LAST_FILE);
-        let own_file = saved.is_some().then_some(self.attributes.file.as_str());
-        let files = Vec::from_iter(own_file.into_iter().chain(last.is_some().then_some(LAST_FILE)));
-
-        let key = self.key();
-        let mut script: String =
-            files.iter().map(|file| format!("sysctl_save {}\n", shell::join([*file, &key]))).collect();
-        let mut replaces = Vec::from_iter(files.iter().map(|file| to_replaced_file(file)));
-        if fact.module_saved == ModuleAtBoot::Own {
-            script += &format!("rm -f -- {}\n", shell::quote(&self.module_file()));
-            replaces.push(ReplacedFile::new(&self.module_file(), FoundFile::Missing));
+    /// Describes the value that a boot would set. Fails if even a line in `last_file` cannot correct it.
+    fn describe_override(&self, boot_override: BootOverride, last_file: &str) -> Result<String, Problem> {
+        match boot_override {
+            BootOverride::FileIsNotRead => Ok(format!("not set, because {} is not read", self.attributes.file)),
+            BootOverride::Line(line) if is_read_after(&line.path, last_file) => Err(self
+                .problem(&format!("the next boot resets it to {}", line.value))
+                .note(format!("{}:{} is read after suil's files", line.path, line.number))
+                .help(format!("remove that line, or use a later file, such as `file = \"{}\"`", line.path))),
+            BootOverride::Line(line) => Ok(format!("{} by {}:{}", line.value, line.path, line.number)),
         }
+    }
+
+    /// Makes `change` write the key's line to `file`, or remove the line if the key should be absent.
+    fn save_in(&self, file: &str, change: &mut ResourceChange) {
+        // Only suil writes to its two default files, so they have no original to keep.
+        let original = if [FILE, LAST_FILE].contains(&file) { FoundFile::Missing } else { FoundFile::Unknown };
+        change.replaces.push(ReplacedFile::new(file, original));
+        add_command(change, ["sysctl_save", file, &self.key].into_iter().chain(self.attributes.value.as_deref()));
+    }
+
+    /// Removes the key from suil's files; `None` if neither has it. The running kernel keeps its value, because the earlier
+    /// one is not known.
+    fn remove(&self, fact: &SysctlFact) -> Option<ResourceChange> {
+        let in_file = find_saved_value(&fact.lines, &self.key).map(|value| (self.attributes.file.as_str(), value));
+        let in_last_file = self.find_later_line(fact).filter(|line| line.path == LAST_FILE);
+        let saved_values = Vec::from_iter(in_file.into_iter().chain(in_last_file.map(|line| (LAST_FILE, line.value))));
+        let (first_file, first_value) = saved_values.first()?;
 
         let note = fact.find_running_value().map(|now| format!("the running kernel keeps {now} until the next boot"));
-        Some(ResourceChange {
+        let mut change = ResourceChange {
             verb: OperationVerb::Remove,
-            title: format!("remove {key} from {}", files.first()?),
-            diff: ResourceDiff::of("saved", saved.or(last.map(|line| line.value)).as_deref(), None),
-            action: OperationAction::script(script),
-            replaces,
+            title: format!("remove {} from {first_file}", self.key),
+            diff: ResourceDiff::of("saved", Some(first_value), None),
             judged_then: note.map(ChangeNote::Advice),
             ..ResourceChange::default()
-        })
+        };
+
+        for (file, _) in &saved_values {
+            self.save_in(file, &mut change);
+        }
+        if fact.module_saved == ModuleAtBoot::Own {
+            change.replaces.push(ReplacedFile::new(&self.module_file(), FoundFile::Missing));
+            add_command(&mut change, ["rm", "-f", "--", &self.module_file()]);
+        }
+        Some(change)
     }
 
-    /// Refuses a word in place of a number, and a value that would cut off containers, whose program would set it again at its next start.
+    /// Refuses a word such as `yes` in place of a number, and refuses to turn off forwarding while containers need it.
     fn check_value(&self, value: &str, fact: &SysctlFact) -> Result<(), Problem> {
-        let running = fact.find_running_value();
-        if let Some(running) = running.as_ref().filter(|running| is_word_for_number(running, value)) {
+        if let Some(running) = fact.find_running_value().filter(|running| is_word_for_number(running, value)) {
             return Err(self
                 .problem(&format!("`{value}` is not a number"))
                 .expected(format!("expected a number: the current value is {running}"))
                 .help("write 1 for on and 0 for off"));
         }
 
-        let is_forwarding = ["net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding"].contains(&self.key().as_str());
-        let changes_now = self.attributes.now && running.is_none_or(|running| !has_value(&running, value));
-        if is_forwarding && changes_now && is_same_value(value, "0") && !fact.bridge.is_empty() {
+        let is_forwarding = ["net.ipv4.ip_forward", "net.ipv4.conf.all.forwarding"].contains(&self.key.as_str());
+        let turns_off_now = self.attributes.now && is_same_value(value, "0") && !fact.runs_with(value);
+        if is_forwarding && turns_off_now && !fact.bridge.is_empty() {
             return Err(self
                 .problem(&format!("0 would cut off the containers behind {}", fact.bridge))
                 .note("Docker and Podman set it to 1 again when they start")
@@ -387,13 +380,7 @@ impl SysctlResource {
         Ok(())
     }
 
-    fn later_line_problem(&self, line: &LaterLine) -> Problem {
-        self.problem(&format!("the next boot resets it to {}", line.value))
-            .note(format!("{}:{} is read after suil's files", line.path, line.number))
-            .help(format!("remove that line, or use a later file, such as `file = \"{}\"`", line.path))
-    }
-
-    /// Says what will bring a key that the kernel lacks, or refuses if nothing will.
+    /// Says what will provide a key that the kernel lacks: its module, or an earlier operation. Fails if there is neither.
     fn explain_missing_key(&self, module: Option<&str>, effects: &PlannedEffects) -> Result<ChangeNote, Problem> {
         if let Some(module) = module {
             return Ok(ChangeNote::Advice(format!("it loads the kernel module {module}")));
@@ -402,14 +389,12 @@ impl SysctlResource {
             return Ok(ChangeNote::Precondition(format!("{} must come with what this plan loads", self.proc_path())));
         }
 
-        Err(self.problem("the kernel of the node does not have this key").help(match find_interface(&self.key()) {
-            Some(interface) => format!(
+        let problem = self.problem("the kernel of the node does not have this key");
+        Err(match find_interface(&self.key) {
+            Some(interface) => problem.help(format!(
                 "make sure that the node has the interface `{interface}`, or set `now = False` to save the value until the interface exists"
-            ),
-            None => {
-                "load the kernel module that provides it first, or set `now = False` to only save the value for the next boot"
-                    .to_owned()
-            }
-        }))
+            )),
+            None => problem.help("load the kernel module that provides it first, or set `now = False` to only save the value for the next boot"),
+        })
     }
 }

@@ -1,10 +1,14 @@
 //! Reads and compares keys and values of sysctl, as written by users, files and the kernel.
 
+/// At boot, this file is read after all files of the `sysctl.d` folders.
+pub const SYSCTL_CONF: &str = "/etc/sysctl.conf";
+
 /// Parts of `/proc/sys` in which each folder is a network interface. Its name may contain dots.
 const INTERFACES: &[&str] =
     &["net.ipv4.conf.", "net.ipv6.conf.", "net.ipv4.neigh.", "net.ipv6.neigh.", "net.mpls.conf."];
 
-/// Reads a key from the data: as [`to_dotted_key`], but dots in the name of an interface belong to the name.
+/// Returns the dotted form of a declared key. A dot within the name of an interface becomes a slash, as sysctl writes it:
+/// `net.ipv4.conf.bond0/101.rp_filter`.
 pub fn read_key(key: &str) -> String {
     let key = to_dotted_key(key);
     match split_interface(&key) {
@@ -13,12 +17,13 @@ pub fn read_key(key: &str) -> String {
     }
 }
 
-/// The network interface of a key.
+/// The network interface that a key is about, such as `eth0`.
 pub fn find_interface(key: &str) -> Option<String> {
     let (_, interface, _) = split_interface(key)?;
     (!["all", "default"].contains(&interface)).then(|| interface.replace('/', "."))
 }
 
+/// Splits `net.ipv4.conf.eth0.rp_filter` into `net.ipv4.conf.`, `eth0` and `rp_filter`.
 fn split_interface(key: &str) -> Option<(&'static str, &str, &str)> {
     INTERFACES.iter().find_map(|root| {
         let (interface, last) = key.strip_prefix(root)?.rsplit_once('.')?;
@@ -28,21 +33,14 @@ fn split_interface(key: &str) -> Option<(&'static str, &str, &str)> {
 
 /// The key with dots. As in the files of sysctl, if a slash comes first, slashes separate the parts and dots are
 /// literal.
-pub fn to_dotted_key(key: &str) -> String {
-    match key.find(['.', '/']).and_then(|at| key.as_bytes().get(at)) {
-        Some(b'/') => swap_separators(key),
-        _ => key.to_owned(),
-    }
+fn to_dotted_key(key: &str) -> String {
+    let first_separator = key.chars().find(|c| matches!(c, '.' | '/'));
+    if first_separator == Some('/') { swap_separators(key) } else { key.to_owned() }
 }
 
+/// Turns each dot into a slash, and each slash into a dot.
 pub fn swap_separators(key: &str) -> String {
-    key.chars()
-        .map(|c| match c {
-            '.' => '/',
-            '/' => '.',
-            c => c,
-        })
-        .collect()
+    key.split('.').map(|part| part.replace('/', ".")).collect::<Vec<_>>().join("/")
 }
 
 /// One space between the numbers of a value, since the kernel prints tabs.
@@ -53,25 +51,23 @@ pub fn normalize_value(value: &str) -> String {
 /// True if two values are the same for the kernel: `0x258` is 600, `010` is 8, and `8081,8080` is `8080-8081`.
 pub fn is_same_value(one: &str, other: &str) -> bool {
     let (one, other) = (normalize_value(one), normalize_value(other));
-    if one == other {
-        return true;
+    if let (Some(one), Some(other)) = (parse_numbers(&one), parse_numbers(&other)) {
+        return one == other;
     }
-    let numbers = |value: &str| value.split(' ').map(parse_number).collect::<Option<Vec<i128>>>();
-    if numbers(&one).is_some() && numbers(&other).is_some() {
-        return numbers(&one) == numbers(&other);
+
+    let has_list = one.contains([',', '-']) || other.contains([',', '-']);
+    match (parse_ranges(&one), parse_ranges(&other)) {
+        (Some(one), Some(other)) if has_list => one == other,
+        _ => one == other,
     }
-    let ranges = parse_ranges(&one).filter(|_| one.contains([',', '-']) || other.contains([',', '-']));
-    ranges.is_some() && ranges == parse_ranges(&other)
 }
 
-/// True if the kernel has the value `written`. If fewer numbers are written, the kernel keeps the others.
-pub fn has_value(found: &str, written: &str) -> bool {
-    let found = normalize_value(found);
-    let count = written.split_whitespace().count();
-    let numbers: Vec<&str> = found.split(' ').collect();
-    let is_list = numbers.iter().all(|number| parse_number(number).is_some());
-    is_same_value(&found, written)
-        || (is_list && count > 0 && numbers.get(..count).is_some_and(|first| is_same_value(&first.join(" "), written)))
+/// True if writing `wanted` would not change the `running` value. If fewer numbers are written, the kernel keeps the others.
+pub fn has_value(running: &str, wanted: &str) -> bool {
+    match (parse_numbers(&normalize_value(running)), parse_numbers(&normalize_value(wanted))) {
+        (Some(running), Some(wanted)) => running.starts_with(&wanted),
+        _ => is_same_value(running, wanted),
+    }
 }
 
 /// True if the kernel has a number, and the desired value is a word for on or off, which the kernel refuses.
@@ -80,7 +76,11 @@ pub fn is_word_for_number(found: &str, wanted: &str) -> bool {
     parse_number(found.trim()).is_some() && words.contains(&wanted.to_ascii_lowercase().as_str())
 }
 
-/// A number in C notation.
+fn parse_numbers(value: &str) -> Option<Vec<i128>> {
+    value.split(' ').map(parse_number).collect()
+}
+
+/// Parses a number in C notation, such as `-1`, `0x10` or `010`.
 fn parse_number(text: &str) -> Option<i128> {
     let (sign, digits) = text.strip_prefix('-').map_or((1, text), |digits| (-1, digits));
     if !digits.starts_with(|c: char| c.is_ascii_digit()) {
@@ -106,14 +106,15 @@ fn parse_ranges(text: &str) -> Option<Vec<(u64, u64)>> {
     let mut joined: Vec<(u64, u64)> = Vec::new();
     for (first, last) in ranges {
         match joined.last_mut() {
-            Some(open) if first <= open.1.saturating_add(1) => open.1 = open.1.max(last),
+            Some((_, end)) if first <= end.saturating_add(1) => *end = last.max(*end),
             _ => joined.push((first, last)),
         }
     }
     Some(joined)
 }
 
-/// The value in the last line for `key`.
+/// The value in the last line for `key` in the text of a sysctl file. A `-` before a key only tells sysctl to ignore
+/// errors.
 pub fn find_saved_value(lines: &str, key: &str) -> Option<String> {
     let lines = lines.lines().rev().map(str::trim).filter(|line| !line.starts_with(['#', ';']));
     lines.filter_map(|line| line.split_once('=')).find_map(|(name, value)| {
@@ -121,28 +122,33 @@ pub fn find_saved_value(lines: &str, key: &str) -> Option<String> {
     })
 }
 
-/// A line that is read at boot after suil's own file.
+/// A line of a file that is read at boot.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub struct LaterLine {
+pub struct BootLine {
     pub path: String,
-    pub number: String,
+    pub number: u64,
     pub value: String,
 }
 
-/// Returns the line that decides the value of `key` at boot, if it is in a file that is read after `file`. `lines` are
-/// those of all files, as `grep -Hn` prints them.
-pub fn find_later_line(lines: &str, key: &str, file: &str) -> Option<LaterLine> {
-    // At boot, the files of all folders are read in the order of their names, then /etc/sysctl.conf.
-    let order = |path: &str| (path == "/etc/sysctl.conf", path.rsplit('/').next().unwrap_or_default().to_owned());
-    let own = order(file);
-    let later = lines.lines().filter_map(|line| {
+/// At boot, the files of all folders are read in the order of their names, and then /etc/sysctl.conf.
+fn to_boot_order(path: &str) -> (bool, Option<&str>) {
+    (path == SYSCTL_CONF, path.rsplit('/').next())
+}
+
+pub fn is_read_after(path: &str, other: &str) -> bool {
+    to_boot_order(path) > to_boot_order(other)
+}
+
+/// Returns the line that decides the value of `key` at boot, if it is in a file that is read after `file`. `lines` has the lines
+/// of all files as `PATH:NUMBER:TEXT`.
+pub fn find_later_line(lines: &str, key: &str, file: &str) -> Option<BootLine> {
+    let lines_of_key = lines.lines().filter_map(|line| {
         let (path, rest) = line.split_once(':')?;
         let (number, text) = rest.split_once(':')?;
-        let value = find_saved_value(text, key).filter(|_| order(path) > own)?;
-        let place = (order(path), number.parse::<u64>().ok()?);
-        Some((place, LaterLine { path: path.to_owned(), number: number.to_owned(), value }))
+        Some(BootLine { path: path.to_owned(), number: number.parse().ok()?, value: find_saved_value(text, key)? })
     });
-    later.max_by(|one, other| one.0.cmp(&other.0)).map(|(_, line)| line)
+    let last = lines_of_key.max_by(|a, b| (to_boot_order(&a.path), a.number).cmp(&(to_boot_order(&b.path), b.number)));
+    last.filter(|line| is_read_after(&line.path, file))
 }
 
 #[cfg(test)]
@@ -205,10 +211,7 @@ mod tests {
         let lines = "/etc/sysctl.d/10-a.conf:1:vm.x=1\n/usr/lib/sysctl.d/99-b.conf:12:vm.x = 2\n\
                      /usr/lib/sysctl.d/99-b.conf:9:vm.x = 3\n/etc/sysctl.d/95-c.conf:1:vm.x=4\n/etc/sysctl.d/99-d.conf:1:vm.xx=5\n";
         let later = find_later_line(lines, "vm.x", "/etc/sysctl.d/90-suil.conf").expect("a line");
-        assert_eq!(
-            (later.path.as_str(), later.number.as_str(), later.value.as_str()),
-            ("/usr/lib/sysctl.d/99-b.conf", "12", "2")
-        );
+        assert_eq!((later.path.as_str(), later.number, later.value.as_str()), ("/usr/lib/sysctl.d/99-b.conf", 12, "2"));
         assert_eq!(find_later_line(lines, "vm.x", "/etc/sysctl.d/99-z.conf"), None);
         let last = format!("{lines}/etc/sysctl.conf:3:vm.x=6\n");
         assert_eq!(find_later_line(&last, "vm.x", "/etc/sysctl.d/99-z.conf").expect("a line").value, "6");

@@ -2,6 +2,7 @@
 
 use crate::impl_declared;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "timezone",
@@ -17,7 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Restored,
     undo: UndoRule::Saves(|_| vec![NodeState::Entry("/etc/localtime".to_owned())]),
-    // Each node has such a setting.
+    // A node always has a time zone, so there is nothing to remove.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -29,7 +30,7 @@ struct TimezoneResource {
 
 #[derive(Fields)]
 struct TimezoneFact {
-    /// The target of /etc/localtime; empty if that is no symlink.
+    /// The target of /etc/localtime; empty if it is not a symlink.
     link: String,
     /// True if /etc/timezone exists.
     has_text: bool,
@@ -41,11 +42,7 @@ struct TimezoneFact {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let is_part = |part: &str| {
-        !part.is_empty()
-            && !part.starts_with('.')
-            && part.bytes().all(|b| b.is_ascii_alphanumeric() || b"+-_.".contains(&b))
-    };
+    let is_part = |part: &str| regex_is_match!("^[A-Za-z0-9+_-][A-Za-z0-9+_.-]*$", part);
     if !from.name.split('/').all(is_part) {
         return Err(from
             .problem("this is not a valid time zone")
@@ -71,11 +68,11 @@ impl Resource for TimezoneResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: TimezoneFact = facts.require(self, &self.request())?;
-        let found = fact.link.rsplit_once("zoneinfo/").map(|(_, zone)| zone);
+        let current_zone = fact.link.rsplit_once("zoneinfo/").map(|(_, zone)| zone);
 
         let mut diff = ResourceDiff::default();
-        if found != Some(self.name()) {
-            diff.add("zone", found, Some(self.name()));
+        if current_zone != Some(self.name()) {
+            diff.add("zone", current_zone, Some(self.name()));
         }
         if fact.has_text && fact.text != self.name() {
             diff.add("/etc/timezone", Some(&fact.text), Some(self.name()));

@@ -2,6 +2,7 @@
 
 use crate::impl_declared;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "alternative",
@@ -14,7 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &["update-alternatives"],
     failure: FailedChange::Partial,
     undo: UndoRule::Saves(|name| vec![NodeState::Value("alternative", name.to_owned())]),
-    // Each node has such a setting.
+    // A generic name always points to some program, so there is nothing to remove.
     removal: None,
     mount_order: MountOrder::ByPath,
 };
@@ -32,9 +33,9 @@ struct AlternativeAttributes {
     priority: Option<i64>,
 }
 
-const PRIORITY: i64 = 50;
+const DEFAULT_PRIORITY: i64 = 50;
 
-/// A text is empty if the tool does not print it.
+/// What `update-alternatives` says about the name. A field is empty if the tool does not print it.
 #[derive(Default, Fields)]
 struct AlternativeFact {
     /// The program that runs under the name.
@@ -52,8 +53,7 @@ struct AlternativeResource {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._+-".contains(c);
-    if from.name.starts_with(['.', '-']) || !from.name.chars().all(is_allowed) {
+    if !regex_is_match!("^[A-Za-z0-9_+][A-Za-z0-9._+-]*$", from.name) {
         return Err(from.problem("this is not a valid name").expected("expected a name such as `editor`"));
     }
 
@@ -80,7 +80,7 @@ impl Resource for AlternativeResource {
     fn wanted(&self) -> PlainValue {
         let mut wanted = self.attributes.to_wanted();
         if self.attributes.link.is_some() {
-            wanted.set("priority", self.attributes.priority.unwrap_or(PRIORITY));
+            wanted.set("priority", self.attributes.priority.unwrap_or(DEFAULT_PRIORITY));
         }
         wanted
     }
@@ -96,6 +96,7 @@ impl Resource for AlternativeResource {
                 diff.add(name, Some(found), wanted.as_deref());
             }
         }
+        // Any difference besides `path` means that the program must be registered again.
         let registers_again = diff.attributes.len() > 1;
         if fact.path == *path && !registers_again && !force {
             return Ok(Vec::new());
@@ -109,7 +110,7 @@ impl Resource for AlternativeResource {
                 .help("declare its package before it, or give `link`, such as `link = \"/usr/bin/editor\"`"));
         }
 
-        let default_priority = PRIORITY.to_string();
+        let default_priority = DEFAULT_PRIORITY.to_string();
         let mut arguments = vec![self.name(), path.as_str()];
         if let Some(link) = link.as_deref() {
             arguments.extend([link, priority.as_deref().or(non_empty(&fact.priority)).unwrap_or(&default_priority)]);

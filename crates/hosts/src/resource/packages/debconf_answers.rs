@@ -12,10 +12,11 @@ pub struct DebconfAnswers {
     pub questions: Vec<String>,
     /// The input of `debconf-set-selections`. It may contain secrets, so it is uploaded and never shown.
     pub selections: String,
-    /// Each question that is no password, with the sha256 of its answer.
+    /// Pairs of a question and the sha256 of its answer, for all questions except passwords.
     pub public_answers: Vec<[String; 2]>,
     pub password_questions: Vec<String>,
-    /// A question with a secret answer whose type is not `password`. debconf stores those for all users to read.
+    /// A question with a secret answer whose type is not `password`. debconf stores such an answer where all users can read
+    /// it.
     pub public_question: Option<String>,
 }
 
@@ -33,22 +34,21 @@ impl AttributeValue for DebconfAnswers {
                 return Err(refuse(&format!("has no type for `{}`", key.escape_debug())));
             };
             if !TYPES.contains(&kind) {
-                return Err(
-                    refuse(&format!("has the type `{kind}`")).expected(format!("expected one of {}", TYPES.join(", ")))
-                );
+                let expected = format!("expected one of {}", TYPES.join(", "));
+                return Err(refuse(&format!("has the type `{kind}`")).expected(expected));
             }
 
             let answer = format_answer(kind, value).map_err(|expected| {
                 refuse(&format!("has an answer for `{question}` that debconf cannot take")).expected(expected)
             })?;
             answers.selections += &format!("{} {question} {kind} {answer}\n", from.name);
-            if kind != "password" && from.secrets.has_item(given.key, key) {
-                answers.public_question = Some(question.to_owned());
-            }
             if kind == "password" {
                 answers.password_questions.push(question.to_owned());
             } else {
                 answers.public_answers.push([question.to_owned(), digest::sha256(answer.as_bytes())]);
+                if from.secrets.has_item(given.key, key) {
+                    answers.public_question = Some(question.to_owned());
+                }
             }
             answers.questions.push(question.to_owned());
         }
@@ -63,6 +63,7 @@ impl WantedValue for DebconfAnswers {
 }
 
 impl DebconfAnswers {
+    /// Makes the installation in `change` use these answers.
     pub fn add_to(&self, change: &mut ResourceChange) {
         if let ActionCode::Packages(transaction) = &mut change.action.code {
             transaction.has_answers = true;
@@ -74,7 +75,7 @@ impl DebconfAnswers {
     }
 }
 
-/// Fails with what was expected.
+/// Returns the answer as debconf reads it. The error says which form was expected.
 fn format_answer(kind: &str, value: &PlainValue) -> Result<String, &'static str> {
     let text = match value {
         PlainValue::Str(text) => text.clone(),

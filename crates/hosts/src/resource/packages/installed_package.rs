@@ -2,18 +2,19 @@
 
 use super::package::request_package;
 use crate::resource::shared::{Choice, Facts, Fields, PackageTool};
+use suil_base::core::glob_matcher;
 
 #[derive(Default, Fields)]
 pub(super) struct PackageFact {
     /// The name of the package database.
     tool: String,
-    /// Its lines about the package.
+    /// The database's lines about the package.
     pub lines: String,
     /// The packages that provide a virtual name, separated by spaces.
     provided_by: String,
-    /// For the tools whose lines do not show a hold.
+    /// Whether the package is held at its version. Only set for tools whose `lines` do not show it.
     held: Option<bool>,
-    /// For apt and pacman.
+    /// Whether the package is installed, and whether only as a dependency. Only set for apt and pacman.
     #[field(name = "there")]
     pub presence: Option<Presence>,
 }
@@ -94,30 +95,16 @@ impl InstalledPackage {
     }
 }
 
-/// True if `found` is the desired version. A star matches any text.
-pub fn version_fits(tool: PackageTool, wanted: &str, found: &str) -> bool {
-    let bare = found.split_once(':').map_or(found, |(_, rest)| rest);
-    let fits = |candidate: &str| fits_pattern(wanted, candidate);
-    fits(found)
-        || tool.rules().has_short_versions
-            && (fits(bare) || bare.rsplit_once('-').is_some_and(|(version, _)| fits(version)))
-}
+/// True if `installed` is the `wanted` version, in which `*` matches any text. Some tools allow `1.1` for `4:1.1-1.el9`.
+pub fn version_fits(tool: PackageTool, wanted: &str, installed: &str) -> bool {
+    let pattern = Vec::from_iter(wanted.chars());
+    let fits =
+        |version: &str| glob_matcher::matches_items(&pattern, version.chars(), |c| *c == '*', |c, other| *c == other);
 
-fn fits_pattern(pattern: &str, text: &str) -> bool {
-    let mut parts = pattern.split('*');
-    let Some(mut rest) = parts.next().and_then(|first| text.strip_prefix(first)) else { return false };
-    let mut parts = parts.peekable();
-    if parts.peek().is_none() {
-        return rest.is_empty();
-    }
-    while let Some(part) = parts.next() {
-        if parts.peek().is_none() {
-            return rest.ends_with(part);
-        }
-        let Some(at) = rest.find(part) else { return false };
-        rest = rest.get(at + part.len()..).unwrap_or_default();
-    }
-    true
+    let without_epoch = installed.split_once(':').map_or(installed, |(_, version)| version);
+    let without_release = without_epoch.rsplit_once('-').map_or(without_epoch, |(version, _)| version);
+    let fits_short_form = fits(without_epoch) || fits(without_release);
+    fits(installed) || (tool.rules().has_short_versions && fits_short_form)
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
-//! Decides which packages leave a node together with the packages that have left the data, and why each other one stays.
+//! Decides which further packages `--prune` removes when a package is no longer declared, and why the others stay.
 //!
-//! A package is *dropped* if it has left the data, a *companion* if it was installed along with a dropped one, and *recorded* if the node
+//! A package is *dropped* if it is no longer declared, a *companion* if it was installed along with a dropped one, and *recorded* if the node
 //! has noted that suil installed it. Dropped packages and their companions begin as `leaving`. Then `new`, `keep_unknown` and `keep_used`, in
 //! this order, move some of them to `staying`.
 
@@ -31,7 +31,7 @@ pub enum StayReason {
     /// The package tool would keep it, for example because another package suggests it.
     KeptByTool,
     RunningKernel,
-    /// With the mount point.
+    /// The mount point in /etc/fstab that needs the package.
     Fstab(String),
     Protected,
     Login,
@@ -97,7 +97,7 @@ impl LeavingPackages {
         packages
     }
 
-    /// The leaving packages that the data has not named.
+    /// The leaving packages that were never declared themselves.
     pub fn list_companions(&self) -> Vec<String> {
         self.leaving.difference(&self.dropped).cloned().collect()
     }
@@ -119,7 +119,8 @@ impl LeavingPackages {
 
     /// Keeps the packages that the node or the data seems to use.
     pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
-        // A dropped server must stop even if a script names it. A dropped program without a running unit stays then.
+        // A dropped server is removed even if a script mentions it. A dropped program without a running unit stays in that
+        // case.
         let servers = BTreeSet::from_iter(contents.list_running_units().into_iter().map(|(_, package)| package));
         let mut dropped_programs = self.dropped.clone();
         dropped_programs.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
@@ -175,8 +176,8 @@ impl LeavingPackages {
         }
     }
 
-    /// Keeps a companion if a file in its configuration comes from a person, from suil, or from packages that stay. Such a package counts
-    /// only if it came no earlier than the companion, or if the data needs it.
+    /// Keeps a companion if a person, suil or a staying package has added a file to its configuration. A staying package is
+    /// only a reason if it was not there before the companion, or if a declared package needs it.
     fn keep_configured(&mut self, contents: &PackageContents, users: &PackageUsers) {
         for PackageSetting { package, path, owners } in &contents.settings {
             let has_come_to_stay = |owner: &String| {
@@ -190,18 +191,21 @@ impl LeavingPackages {
         }
     }
 
-    /// A package that stays keeps its processes, and these may use further packages.
+    /// Keeps each package that a process has loaded, unless the run stops that process. This repeats, because the processes
+    /// of a kept package keep running too.
     fn keep_loaded(&mut self, contents: &PackageContents, users: &PackageUsers, dropped_programs: &BTreeSet<String>) {
         loop {
             self.keep_dependencies();
 
             let stops = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
-            // A dropped plugin goes although its server has loaded it.
+            // A dropped plugin is removed even though its server has loaded it.
             let holds_package = |PackageProcess { package, program, .. }: &PackageProcess| {
                 let runs_program = dropped_programs.contains(package) && contents.names.get(program) == Some(package);
                 self.leaving.contains(package) && (runs_program || !self.dropped.contains(package))
             };
-            let Some(process) = contents.processes.iter().find(|one| holds_package(one) && !stops(&one.unit)) else {
+            let Some(process) =
+                contents.processes.iter().find(|process| holds_package(process) && !stops(&process.unit))
+            else {
                 return;
             };
             self.keep(&process.package, StayReason::UsedBy(format!("the process `{}`", process.program)));
@@ -223,7 +227,7 @@ impl LeavingPackages {
         self.are_all(packages, |name| self.leaving.contains(name))
     }
 
-    /// The same, but a package may also stay unused.
+    /// Like [`Self::has_all`], but also true for packages that stay installed and unused.
     pub fn ends_use_of(&self, packages: &[String]) -> bool {
         self.are_all(packages, |name| self.leaving.contains(name) || self.unused.contains(name))
     }
@@ -235,10 +239,9 @@ impl LeavingPackages {
 
     /// True if the data names the package, or a package that needs it directly, as a server needs its common files.
     fn is_part_of_data(&self, name: &str) -> bool {
-        let mut needs =
-            self.graph.dependencies.iter().filter(|one| !one.is_optional && self.declared.contains(&one.package));
-        self.declared.contains(name)
-            || !self.graph.protected.contains(name) && needs.any(|one| one.providers.contains(name))
+        let mut of_declared = self.graph.dependencies.iter().filter(|edge| self.declared.contains(&edge.package));
+        let is_needed = of_declared.any(|edge| !edge.is_optional && edge.providers.contains(name));
+        self.declared.contains(name) || (is_needed && !self.graph.protected.contains(name))
     }
 
     fn keep(&mut self, name: &str, reason: StayReason) {
@@ -255,7 +258,7 @@ impl LeavingPackages {
 
     fn keep_dependencies(&mut self) {
         loop {
-            let of_staying = self.graph.dependencies.iter().filter(|one| !self.leaving.contains(&one.package));
+            let of_staying = self.graph.dependencies.iter().filter(|edge| !self.leaving.contains(&edge.package));
             let kept: Vec<_> = of_staying.flat_map(|dependency| self.list_kept_providers(dependency)).collect();
             if kept.is_empty() {
                 return;
@@ -264,7 +267,8 @@ impl LeavingPackages {
         }
     }
 
-    /// A package that has done without a provider before does not hold it now. For example, cron recommends a mail server.
+    /// The leaving packages that must stay for this dependency. A package that was there before an optional provider does
+    /// not keep it: for example, cron recommends a mail server, but has worked without one.
     fn list_kept_providers(&self, dependency: &PackageDependency) -> Vec<(String, StayReason)> {
         let PackageDependency { package, providers, is_optional } = dependency;
         let stays = |name: &String| !self.leaving.contains(name) && self.graph.versions.contains_key(name);

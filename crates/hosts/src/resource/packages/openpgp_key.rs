@@ -1,4 +1,4 @@
-//! The fingerprints of OpenPGP public keys, and their text form. gpg is not needed on any machine for that.
+//! Reads OpenPGP public keys, computes their fingerprints and writes their ASCII-armored form, so that no machine needs gpg.
 
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
@@ -6,8 +6,8 @@ use crc::{CRC_24_OPENPGP, Crc};
 use sha1::Sha1;
 use sha2::{Digest, Sha256};
 
-const BEGIN: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
-const END: &str = "-----END PGP PUBLIC KEY BLOCK-----";
+pub const PGP_BEGIN: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
+const PGP_END: &str = "-----END PGP PUBLIC KEY BLOCK-----";
 /// The type of the packet that begins a key (RFC 9580, 5).
 const PUBLIC_KEY: u8 = 6;
 
@@ -26,7 +26,7 @@ impl PublicKeys {
     /// The bytes are something else; the message says what is wrong.
     pub fn read(bytes: &[u8]) -> Result<PublicKeys, &'static str> {
         let packets = match std::str::from_utf8(bytes) {
-            Ok(text) if text.contains(BEGIN) => decode_blocks(text).ok_or("it has a damaged PGP block")?,
+            Ok(text) if text.contains(PGP_BEGIN) => decode_blocks(text).ok_or("it has a damaged PGP block")?,
             _ => bytes.to_vec(),
         };
         let mut fingerprints = Vec::new();
@@ -49,23 +49,17 @@ impl PublicKeys {
             && fingerprints.iter().all(|wanted| self.fingerprints.contains(wanted))
     }
 
-    /// The text form.
+    /// The ASCII-armored form, with 64 characters on each line.
     pub fn to_armor(&self) -> String {
         let encoded = STANDARD.encode(&self.packets);
-        let mut text = format!("{BEGIN}\n\n");
-        for (at, letter) in encoded.chars().enumerate() {
-            if at > 0 && at % 64 == 0 {
-                text.push('\n');
-            }
-            text.push(letter);
-        }
-        // Some versions of rpm require the checksum.
-        let sum = Crc::<u32>::new(&CRC_24_OPENPGP).checksum(&self.packets).to_be_bytes();
-        text + &format!("\n={}\n{END}\n", STANDARD.encode(sum.get(1..).unwrap_or_default()))
+        let lines = Vec::from_iter(encoded.as_bytes().chunks(64).map(String::from_utf8_lossy)).join("\n");
+        // Some versions of rpm require the checksum, which has three bytes.
+        let [_, checksum @ ..] = Crc::<u32>::new(&CRC_24_OPENPGP).checksum(&self.packets).to_be_bytes();
+        format!("{PGP_BEGIN}\n\n{lines}\n={}\n{PGP_END}\n", STANDARD.encode(checksum))
     }
 }
 
-/// Reads a fingerprint as people write it: in groups, in any case. `None`: it is not a full one.
+/// Reads a fingerprint as people write it, with spaces and in any case. Returns `None` for a shortened one.
 pub fn parse_fingerprint(text: &str) -> Option<String> {
     let digits: String = text.chars().filter(|c| !c.is_whitespace()).collect::<String>().to_ascii_uppercase();
     let digits = digits.strip_prefix("0X").unwrap_or(&digits);
@@ -76,8 +70,8 @@ pub fn parse_fingerprint(text: &str) -> Option<String> {
 /// The bytes of all PGP blocks in a text.
 fn decode_blocks(text: &str) -> Option<Vec<u8>> {
     let mut packets = Vec::new();
-    for block in text.split(BEGIN).skip(1) {
-        let (block, _) = block.split_once(END)?;
+    for block in text.split(PGP_BEGIN).skip(1) {
+        let (block, _) = block.split_once(PGP_END)?;
         // Headers such as `Version: …` end with an empty line.
         let lines = block.lines().skip(1).skip_while(|line| !line.trim().is_empty());
         let data: String = lines.map(str::trim).take_while(|line| !line.starts_with('=')).collect();
@@ -86,31 +80,30 @@ fn decode_blocks(text: &str) -> Option<Vec<u8>> {
     Some(packets)
 }
 
-/// The type and the body of the first packet, and the bytes after it.
+/// Returns the type and the body of the first packet, and the bytes after it (RFC 9580, 4.2).
 fn split_packet(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
-    let (&tag, rest) = bytes.split_first()?;
-    let number = |count: usize| {
-        let bytes = rest.get(..count)?;
-        Some((bytes.iter().fold(0_usize, |sum, byte| sum << 8 | usize::from(*byte)), count))
-    };
-    let (kind, (length, used)) = match tag {
-        0xc0.. => {
-            let length = match *rest.first()? {
-                first @ ..192 => (usize::from(first), 1),
-                first @ 192..224 => ((usize::from(first) - 192) * 256 + usize::from(*rest.get(1)?) + 192, 2),
-                255 => (rest.get(1..5)?.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte)), 5),
-                // A length in parts is only for messages.
-                _ => return None,
-            };
-            (tag & 0x3f, length)
+    let (kind, (length, rest)) = match bytes {
+        // In the current format, the second byte says how the length is encoded. Only messages use 224 to 254.
+        [tag @ 0xc0..=0xff, length @ 0..192, rest @ ..] => (tag & 0x3f, (usize::from(*length), rest)),
+        [tag @ 0xc0..=0xff, high @ 192..224, low, rest @ ..] => {
+            (tag & 0x3f, (usize::from(high - 192) * 256 + usize::from(*low) + 192, rest))
         }
-        0x80.. => (tag >> 2 & 15, number([1, 2, 4].get(usize::from(tag & 3)).copied()?)?),
+        [tag @ 0xc0..=0xff, 255, rest @ ..] => (tag & 0x3f, split_number(rest, 4)?),
+        // In the legacy format, the two lowest bits of the tag say how many bytes the length has.
+        [tag @ 0x80..0xc0, rest @ ..] => (tag >> 2 & 15, split_number(rest, *[1, 2, 4].get(usize::from(tag & 3))?)?),
         _ => return None,
     };
-    let end = used.checked_add(length)?;
-    Some((kind, rest.get(used..end)?, rest.get(end..)?))
+    let (body, rest) = rest.split_at_checked(length)?;
+    Some((kind, body, rest))
 }
 
+/// Returns the big-endian number in the first `size` bytes, and the bytes after it.
+fn split_number(bytes: &[u8], size: usize) -> Option<(usize, &[u8])> {
+    let (number, rest) = bytes.split_at_checked(size)?;
+    Some((number.iter().fold(0, |sum, byte| sum << 8 | usize::from(*byte)), rest))
+}
+
+/// The first byte of a key is its version, which decides the hash and its prefix (RFC 9580, 5.5.4).
 fn compute_fingerprint(body: &[u8]) -> Option<String> {
     let hash = match body.first()? {
         4 => {
@@ -162,7 +155,7 @@ YFDwKRUA/jWYE/UdGvKC20dcBrygNwvmS53dl8pIPgkbnRRTtCIF\n\
             let cut = PublicKeys::read(&keys.packets[..end]);
             assert!(cut.is_err() || end > 30, "{end}");
         }
-        for text in ["", "<html>not found</html>", BEGIN, "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n%%%\n"] {
+        for text in ["", "<html>not found</html>", PGP_BEGIN, "-----BEGIN PGP PUBLIC KEY BLOCK-----\n\n%%%\n"] {
             assert!(PublicKeys::read(text.as_bytes()).is_err(), "{text}");
         }
     }

@@ -3,7 +3,7 @@
 use super::debconf_answers::DebconfAnswers;
 use super::installed_package::{InstalledPackage, PackageFact, PackageState};
 use super::package_attributes::{PackageAttributes, PackageEnsure};
-use super::package_source::PackageSource;
+use super::package_source::{PackageFile, PackageSource};
 use crate::impl_declared;
 use crate::resource::shared::changes::package_transaction::join_changes;
 use crate::resource::shared::node_memory::{NodeMemory, digest_declaration, name_subject};
@@ -62,7 +62,8 @@ impl_declared!(PackageResource, KIND.name);
 
 impl Resource for PackageResource {
     fn requests(&self) -> Vec<FactRequest> {
-        // The last answer is stored as its state.
+        // The package itself comes after `instead`, because the last `package` answer is stored as the state of the
+        // resource.
         let others = self.attributes.instead.iter().map(|name| request_package(name));
         let mut requests = Vec::from_iter(others.chain([request_package(self.name())]));
         if self.attributes.ensure == PackageEnsure::Latest {
@@ -80,7 +81,7 @@ impl Resource for PackageResource {
         self.attributes.debconf.iter().map(|answers| answers.selections.as_bytes()).collect()
     }
 
-    /// The answers never reach a package that others have installed.
+    /// Reports a secret answer in `debconf`, unless the package was installed without suil and so never gets the answers.
     fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
         let question = self.attributes.debconf.as_ref()?.public_question.as_ref()?;
         let found = InstalledPackage::find(self.name(), facts).ok()?;
@@ -93,8 +94,8 @@ impl Resource for PackageResource {
         })
     }
 
-    /// Once a package is installed, its own files decide, and it may have erased a password.
-    /// debconf forgets most passwords, so the node cannot tell whether one is new.
+    /// Warns that a new password in `debconf` has no effect on an installed package. debconf forgets most passwords, so the
+    /// node cannot tell whether the password has really changed.
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let answers = self.find_late_answers(facts)?;
         let what =
@@ -104,22 +105,24 @@ impl Resource for PackageResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let found = self.read_package(self.name(), facts)?;
-        let mut has_other = false;
+        let read_package =
+            |name: &str| InstalledPackage::find(name, facts).map_err(|why| self.unknown_state_problem(&why));
+        let found = read_package(self.name())?;
+        let mut has_substitute = false;
         for name in &self.attributes.instead {
-            has_other |= self.read_package(name, facts)?.state == PackageState::Installed;
+            has_substitute |= read_package(name)?.state == PackageState::Installed;
         }
 
         if self.attributes.ensure.removes() {
             return self.remove(&found, effects).map(Vec::from_iter);
         }
-        if has_other {
+        if has_substitute {
             return Ok(Vec::new());
         }
 
         let file = match &self.attributes.source {
-            Some(source) => source.read_file(self, facts, effects)?,
-            None => None,
+            Some(PackageSource::File(path)) => Some(PackageFile::read(path, self, facts, effects)?),
+            _ => None,
         };
         self.install(facts, &found, file.as_ref(), force).map(Vec::from_iter)
     }
@@ -143,7 +146,8 @@ impl Resource for PackageResource {
     }
 }
 
-/// A question to the node about answers in `debconf` that may have no effect, whether or not the package has an operation.
+/// Builds the check on the node that refuses new `debconf` answers for a package that is configured already, where they
+/// would have no effect.
 pub fn find_debconf_obstacle(resource: &dyn Resource, facts: &Facts) -> Option<Obstacle> {
     let package = resource.downcast::<PackageResource>()?;
     let answers = package.find_late_answers(facts)?;
@@ -172,25 +176,26 @@ impl PackageResource {
         Ok(non_empty(&fact.version).map(str::to_owned))
     }
 
-    fn read_package(&self, name: &str, facts: &Facts) -> Result<InstalledPackage, Problem> {
-        InstalledPackage::find(name, facts).map_err(|why| self.unknown_state_problem(&why))
-    }
-
     fn unknown_state_problem(&self, why: &str) -> Problem {
         self.problem("it is not known whether it is installed").note(format!("the node reported: {}", why.trim()))
     }
 
-    /// The answers of a new declaration for a package that was set up before, and prefers its own files.
+    /// Returns the `debconf` answers if they come too late: the declaration has changed, but the package is configured
+    /// already.
     fn find_late_answers(&self, facts: &Facts) -> Option<&DebconfAnswers> {
-        let answers = self.attributes.debconf.as_ref().filter(|_| self.is_wanted())?;
-        let found = InstalledPackage::find(self.name(), facts).ok().filter(|found| found.tool == PackageTool::Apt)?;
+        let answers = self.attributes.debconf.as_ref()?;
+        let found = InstalledPackage::find(self.name(), facts).ok()?;
+        let is_configured = matches!(found.state, PackageState::Installed | PackageState::Leftovers);
+        if !self.is_wanted() || found.tool != PackageTool::Apt || !is_configured {
+            return None;
+        }
 
         let applied = self.read_applied_digest(facts);
-        let is_unchanged =
-            [false, true].iter().any(|has_secret| applied == Some(digest_declaration(self, *has_secret, facts)));
-        (!is_unchanged && matches!(found.state, PackageState::Installed | PackageState::Leftovers)).then_some(answers)
+        let matches_applied = |has_secret| applied == Some(digest_declaration(self, has_secret, facts));
+        (!matches_applied(false) && !matches_applied(true)).then_some(answers)
     }
 
+    /// The digest of the declaration that was last applied to the node.
     fn read_applied_digest(&self, facts: &Facts) -> Option<String> {
         NodeMemory::read(facts).find_note(&name_subject(self))?.declared.clone()
     }

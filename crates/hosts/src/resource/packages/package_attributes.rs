@@ -67,7 +67,7 @@ impl AttributeValue for Vec<SideEffect> {
 }
 
 impl PackageAttributes {
-    /// Also checks the name of the package, and that the attributes agree.
+    /// Reads the attributes, and checks the name of the package and that no attributes contradict each other.
     pub fn read_checked(from: &ResourceAttributes<'_>) -> Result<PackageAttributes, Problem> {
         if let Err(problem) = check_name(from, from.name) {
             let mut names = from.name.split([' ', ',']).filter(|name| !name.is_empty());
@@ -122,7 +122,7 @@ fn check_name(from: &ResourceAttributes<'_>, name: &str) -> Result<(), Problem> 
     check_word(from, "the name", name, None)
 }
 
-/// Names and versions are not quoted in scripts.
+/// Allows only characters that are safe in a shell, because scripts do not quote names and versions.
 fn check_word(from: &ResourceAttributes<'_>, what: &str, word: &str, wildcard: Option<char>) -> Result<(), Problem> {
     let is_allowed = |c: char| c.is_ascii_alphanumeric() || "+._:~^/-".contains(c) || Some(c) == wildcard;
     if !word.is_empty() && !word.starts_with('-') && word.chars().all(is_allowed) {

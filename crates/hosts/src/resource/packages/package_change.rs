@@ -9,16 +9,20 @@ use crate::resource::shared::changes::package_transaction::{
 };
 use crate::resource::shared::*;
 
-struct VersionChoice {
-    /// The version to install. `None`: any.
-    version: Option<String>,
-    /// True if the installed version fits.
-    fits: bool,
-    /// True if `version` is newer than the installed one, for `latest`.
-    is_newer: bool,
+/// True if the node has the package in `version`. If no version is wanted, a package that provides the name is enough.
+fn is_satisfied(found: &InstalledPackage, version: Option<&str>) -> bool {
+    match (&found.state, version) {
+        (PackageState::Installed, Some(wanted)) => {
+            found.versions.iter().any(|have| version_fits(found.tool, wanted, have))
+        }
+        (PackageState::Installed, None) => true,
+        (PackageState::Absent | PackageState::Leftovers, None) => !found.provided_by.is_empty(),
+        _ => false,
+    }
 }
 
 impl PackageResource {
+    /// Returns `None` if the node has the package as declared. `file` is the state of the package file, if `source` names one.
     pub fn install(
         &self,
         facts: &Facts,
@@ -26,12 +30,19 @@ impl PackageResource {
         file: Option<&PackageFile>,
         force: bool,
     ) -> Result<Option<ResourceChange>, Problem> {
-        let VersionChoice { version, fits, is_newer } = self.choose_version(facts, found, file)?;
-        if !fits || is_newer {
+        let upgrade = self.find_upgrade(facts, found)?;
+        let is_upgrade = upgrade.is_some();
+        let version = match file {
+            Some(PackageFile::Version(version)) => Some(version.clone()),
+            _ => upgrade.or(self.attributes.version.clone()),
+        };
+
+        let is_coming = file == Some(&PackageFile::Coming);
+        if is_upgrade || is_coming || !is_satisfied(found, version.as_deref()) {
             self.check_hold(found, &format!("cannot become {}", version.as_deref().unwrap_or("present")))?;
         } else if !force {
             let is_dependency = found.is_dependency && found.state == PackageState::Installed;
-            return Ok(is_dependency.then(|| self.keep(found)));
+            return Ok(is_dependency.then(|| self.mark_as_manual(found)));
         }
 
         let tool = found.tool.rules();
@@ -43,8 +54,8 @@ impl PackageResource {
 
         let mut step = self.build_step(PackageAction::Install);
         match &version {
-            Some(_) if is_newer && !tool.upgrades_by_version => step.action = PackageAction::Latest,
-            Some(version) if is_newer || self.attributes.source.is_none() => step.spec += &format!("={version}"),
+            Some(_) if is_upgrade && !tool.upgrades_by_version => step.action = PackageAction::Latest,
+            Some(version) if is_upgrade || self.attributes.source.is_none() => step.spec += &format!("={version}"),
             _ => step.spec = self.build_source_spec(found, file)?,
         }
 
@@ -54,7 +65,7 @@ impl PackageResource {
         }
 
         let object = match (&self.attributes.source, &version) {
-            (Some(source), _) if !is_newer => format!("{} from {}", self.name(), source.text()),
+            (Some(source), _) if !is_upgrade => format!("{} from {}", self.name(), source.text()),
             (_, Some(version)) => format!("{} {version}", self.name()),
             (_, None) => self.name().to_owned(),
         };
@@ -62,7 +73,6 @@ impl PackageResource {
 
         let is_new = matches!(found.state, PackageState::Absent | PackageState::Leftovers);
         let verb = if is_new { OperationVerb::Create } else { OperationVerb::Change };
-        let is_coming = file == Some(&PackageFile::Coming);
         let after = if is_coming { "the version in the file" } else { version.as_deref().unwrap_or("installed") };
 
         let mut change = self.build_change(found, verb, step, Some(after));
@@ -76,38 +86,16 @@ impl PackageResource {
         Ok(Some(change))
     }
 
-    /// Decides which version is wanted, and whether the installed one fits.
-    fn choose_version(
-        &self,
-        facts: &Facts,
-        found: &InstalledPackage,
-        file: Option<&PackageFile>,
-    ) -> Result<VersionChoice, Problem> {
-        let version = match file {
-            Some(PackageFile::Version(version)) => Some(version.clone()),
-            _ => self.attributes.version.clone(),
-        };
-        let fits = match (&found.state, &version) {
-            _ if file == Some(&PackageFile::Coming) => false,
-            (PackageState::Installed, Some(wanted)) => {
-                found.versions.iter().any(|installed| version_fits(found.tool, wanted, installed))
-            }
-            (PackageState::Installed, None) => true,
-            (PackageState::Absent | PackageState::Leftovers, None) => !found.provided_by.is_empty(),
-            _ => false,
-        };
-
-        if self.attributes.ensure == PackageEnsure::Latest
-            && found.state == PackageState::Installed
-            && let Some(offered) = self.read_candidate(facts)?
-            && !found.versions.contains(&offered)
-        {
-            return Ok(VersionChoice { version: Some(offered), fits, is_newer: true });
+    /// For `latest`: the version that the repositories offer, if another one is installed.
+    fn find_upgrade(&self, facts: &Facts, found: &InstalledPackage) -> Result<Option<String>, Problem> {
+        if self.attributes.ensure != PackageEnsure::Latest || found.state != PackageState::Installed {
+            return Ok(None);
         }
-        Ok(VersionChoice { version, fits, is_newer: false })
+        Ok(self.read_candidate(facts)?.filter(|offered| !found.versions.contains(offered)))
     }
 
-    /// The argument of `package_change` for the newest version of the source, or of any repository.
+    /// The argument of the shell function `package_change` for the newest version: `NAME@SOURCE`, or `NAME` without a
+    /// source.
     fn build_source_spec(&self, found: &InstalledPackage, file: Option<&PackageFile>) -> Result<String, Problem> {
         let Some(source) = &self.attributes.source else { return Ok(self.name().to_owned()) };
         if !found.tool.rules().takes_source {
@@ -131,7 +119,7 @@ impl PackageResource {
     }
 
     /// Marks a package that was installed as a dependency as manually installed, so that it stays without the other package.
-    fn keep(&self, found: &InstalledPackage) -> ResourceChange {
+    fn mark_as_manual(&self, found: &InstalledPackage) -> ResourceChange {
         let step = PackageStep { allow: Vec::new(), ..self.build_step(PackageAction::Keep) };
         let before = format!("{}, only as a dependency", found.versions.join(", "));
         ResourceChange {
@@ -158,7 +146,7 @@ impl PackageResource {
         Ok(Some(self.build_change(found, OperationVerb::Remove, step, None)))
     }
 
-    /// Keeps the package away. A new package may depend on it, or recommend it.
+    /// Removes an absent package again if one of the new packages brings it along, as a dependency or recommendation.
     fn avoid(&self, found: &InstalledPackage) -> ResourceChange {
         ResourceChange {
             judged_then: Some(ChangeNote::Precondition(path::AFTER_INSTALL.to_owned())),
@@ -167,7 +155,7 @@ impl PackageResource {
         }
     }
 
-    /// `what` says what a hold prevents.
+    /// Refuses to change a held package. `what` ends the message, as in "cannot be removed".
     fn check_hold(&self, found: &InstalledPackage, what: &str) -> Result<(), Problem> {
         if !found.held || self.attributes.allow.contains(&SideEffect::Held) {
             return Ok(());

@@ -1,5 +1,8 @@
-//! The things that belong to some packages or use them, from `survey_contents` in `collector/packages/survey.sh`.
+//! The units, accounts, files and processes that belong to some packages or use them. `--prune` reads this before it removes packages.
+//!
+//! It is the output of `survey_contents` in `collector/packages/survey.sh`.
 
+use crate::resource::services::service::find_template;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::OrderBy;
 
@@ -49,7 +52,7 @@ pub struct PackageSetting {
 }
 
 /// A file of a package that suil has changed.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct PackagedOriginal {
     pub path: String,
     pub packages: Vec<String>,
@@ -77,11 +80,8 @@ impl PackageContents {
                 ["mounts", package, point] => drop(contents.mounts.insert((package.into(), point.into()))),
                 ["offered", package, version] => drop(contents.offers.insert((package.into(), version.into()))),
                 ["setting", package, path, owners] => {
-                    contents.settings.push(PackageSetting {
-                        package: package.into(),
-                        path: path.into(),
-                        owners: split(owners),
-                    });
+                    let setting = PackageSetting { package: package.into(), path: path.into(), owners: split(owners) };
+                    contents.settings.push(setting);
                 }
                 ["deletes", package, folder] => drop(contents.deletions.insert((package.into(), folder.into()))),
                 ["deletes-user", package, name] => contents.account_deletions.push((package.into(), name.into())),
@@ -111,10 +111,7 @@ impl PackageContents {
 
     /// The package of a unit, or of its template.
     pub fn find_package(&self, unit: &str) -> Option<&String> {
-        self.units.get(unit).or_else(|| {
-            let (name, instance) = unit.split_once('@')?;
-            self.units.get(&format!("{name}@.{}", instance.rsplit_once('.')?.1))
-        })
+        self.units.get(unit).or_else(|| self.units.get(&find_template(unit)?))
     }
 
     /// The units that run, listen or wait for a time, each with its package. They are in the order in which they can be stopped:

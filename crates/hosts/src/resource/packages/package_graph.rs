@@ -6,6 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub struct PackageGraph {
     /// The version of each installed package.
     pub versions: BTreeMap<String, String>,
+    /// The packages that are marked as installed automatically, as a dependency.
     pub automatic: BTreeSet<String>,
     /// The packages that are essential or held.
     pub protected: BTreeSet<String>,
@@ -26,11 +27,12 @@ pub struct PackageGraph {
 pub struct PackageDependency {
     pub is_optional: bool,
     pub package: String,
-    /// Any one of them fulfils it.
+    /// The packages that can satisfy the dependency; one of them is enough.
     pub providers: BTreeSet<String>,
 }
 
-/// The time at which a package came: before or with one of suil's installations.
+/// When a package came to the node. suil numbers its installations, and records which packages were there before each one,
+/// and which came with it.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct PackageArrival {
     installation: u64,
@@ -86,49 +88,49 @@ impl PackageGraph {
 
     /// The packages that `name` needs or recommends, directly or not, and that may have been installed for it.
     pub fn list_companions(&self, name: &str) -> BTreeSet<String> {
-        let may_have_come_along = |other: &&String| {
-            self.versions.contains_key(*other)
-                && (self.is_recorded(other) || self.automatic.contains(*other) && !self.came_before(other, name))
-        };
-
-        let mut companions = BTreeSet::new();
-        let mut waiting = vec![name];
-        while let Some(next) = waiting.pop() {
-            let dependencies = self.dependencies.iter().filter(|dependency| dependency.package == next);
-            for provider in dependencies.flat_map(|dependency| &dependency.providers).filter(may_have_come_along) {
-                if companions.insert(provider.clone()) {
-                    waiting.push(provider);
-                }
-            }
-        }
-        companions
+        self.collect_providers([name], |_, provider| {
+            let may_be_for_it = self.automatic.contains(provider) && !self.came_before(provider, name);
+            self.versions.contains_key(provider) && (self.is_recorded(provider) || may_be_for_it)
+        })
     }
 
-    /// These packages, and what they need or can use, directly or not. A package that has done without a provider before does not
-    /// need it now.
+    /// The packages `names`, and all that they need or can use. A package that was there before an optional provider has worked
+    /// without that provider, and so does not need it.
     pub fn list_needed(&self, names: BTreeSet<String>) -> BTreeSet<String> {
-        let mut waiting = Vec::from_iter(names.clone());
-        let mut needed = names;
+        let providers = self.collect_providers(names.iter().map(String::as_str), |dependency, provider| {
+            let has_no_choice = !dependency.is_optional && dependency.providers.len() == 1;
+            has_no_choice || !self.came_before(&dependency.package, provider)
+        });
+        &names | &providers
+    }
 
+    /// Walks the dependencies from `names`, and returns each provider that `follows` accepts.
+    fn collect_providers<'a>(
+        &'a self,
+        names: impl IntoIterator<Item = &'a str>,
+        follows: impl Fn(&PackageDependency, &str) -> bool,
+    ) -> BTreeSet<String> {
+        let mut reached = BTreeSet::new();
+        let mut waiting = Vec::from_iter(names);
         while let Some(next) = waiting.pop() {
             for dependency in self.dependencies.iter().filter(|dependency| dependency.package == next) {
-                let has_no_choice = !dependency.is_optional && dependency.providers.len() == 1;
                 for provider in &dependency.providers {
-                    if (has_no_choice || !self.came_before(&next, provider)) && needed.insert(provider.clone()) {
-                        waiting.push(provider.clone());
+                    if follows(dependency, provider) && reached.insert(provider.clone()) {
+                        waiting.push(provider);
                     }
                 }
             }
         }
-        needed
+        reached
     }
 
-    /// True for a plugin that needs one of `servers`, and that only they recommend. apt removes it with them even without a record.
+    /// True for a plugin that needs one of `servers`, and that only they recommend. apt removes it with them, whoever installed it.
     pub fn is_add_on(&self, name: &str, servers: &BTreeSet<String>) -> bool {
-        let mut wanting = self.dependencies.iter().filter(|one| one.package != name && one.providers.contains(name));
-        let mut needs = self.dependencies.iter().filter(|one| one.package == name && !one.is_optional);
+        let mut incoming =
+            self.dependencies.iter().filter(|edge| edge.package != name && edge.providers.contains(name));
+        let mut needs = self.dependencies.iter().filter(|edge| edge.package == name && !edge.is_optional);
 
-        wanting.all(|one| one.is_optional && servers.contains(&one.package))
-            && needs.any(|one| one.providers.is_subset(servers))
+        incoming.all(|edge| edge.is_optional && servers.contains(&edge.package))
+            && needs.any(|edge| edge.providers.is_subset(servers))
     }
 }

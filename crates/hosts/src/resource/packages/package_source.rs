@@ -1,6 +1,7 @@
 //! The source of a `package`: a suite, a repository, or a package file on the node.
 
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum PackageSource {
@@ -30,8 +31,7 @@ enum PackageFileFact {
 impl AttributeValue for PackageSource {
     fn read(given: &GivenAttribute<'_>) -> Result<PackageSource, Problem> {
         let source = given.line()?;
-        let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._+~/-".contains(c);
-        if source.starts_with('-') || source.is_empty() || !source.chars().all(is_allowed) {
+        if !regex_is_match!("^[A-Za-z0-9._+~/][A-Za-z0-9._+~/-]*$", &source) {
             return Err(given.problem(&format!("is `{}`", source.escape_debug())).expected(
                 "expected a suite such as `bookworm-backports`, the name of a repository, or the path of a package file",
             ));
@@ -59,10 +59,7 @@ impl PackageSource {
 
     /// The request for the name and version of a package file.
     pub fn request(&self) -> Option<FactRequest> {
-        match self {
-            PackageSource::Repository(_) => None,
-            PackageSource::File(path) => Some(request_package_file(path)),
-        }
+        if let PackageSource::File(path) = self { Some(request_package_file(path)) } else { None }
     }
 
     /// The version in the package file, if it is known.
@@ -70,31 +67,22 @@ impl PackageSource {
         let PackageFileFact::File { version, .. } = facts.read(&self.request()?).ok()? else { return None };
         (!version.is_empty()).then_some(version)
     }
+}
 
-    /// Reads the state of the package file; `None` for a repository.
-    ///
-    /// # Errors
-    /// The file is no package, or another one than `resource`.
-    pub fn read_file(
-        &self,
-        resource: &dyn Resource,
-        facts: &Facts,
-        effects: &PlannedEffects,
-    ) -> Result<Option<PackageFile>, Problem> {
-        let Some(request) = self.request() else { return Ok(None) };
-        let path = self.text();
+impl PackageFile {
+    /// Fails if the file at `path` is not the package that `resource` names.
+    pub fn read(path: &str, resource: &dyn Resource, facts: &Facts, effects: &PlannedEffects) -> Result<Self, Problem> {
         if effects.has(&Effect::Path(path.to_owned())) {
-            return Ok(Some(PackageFile::Coming));
+            return Ok(PackageFile::Coming);
         }
 
-        let PackageFileFact::File { name, version } = facts.require(resource, &request)? else {
-            return Ok(Some(PackageFile::Missing));
-        };
-        if name != resource.name() {
-            let problem = resource.problem(&format!("{path} contains the package `{name}`"));
-            return Err(problem.expected("expected the package of that name"));
+        match facts.require(resource, &request_package_file(path))? {
+            PackageFileFact::Missing => Ok(PackageFile::Missing),
+            PackageFileFact::File { name, version } if name == resource.name() => Ok(PackageFile::Version(version)),
+            PackageFileFact::File { name, .. } => Err(resource
+                .problem(&format!("{path} contains the package `{name}`"))
+                .expected("expected the package of that name")),
         }
-        Ok(Some(PackageFile::Version(version)))
     }
 }
 

@@ -1,4 +1,4 @@
-//! The removal of a package that has left the data, together with the packages that came only for it.
+//! The removal of a package that is no longer declared, together with its *companions*: the packages that were installed only for it.
 
 use super::installed_package::InstalledPackage;
 use super::leaving_packages::LeavingPackages;
@@ -14,11 +14,10 @@ struct PrunedPackage {
     /// The removal of the package alone.
     removal: Arc<dyn Resource>,
     companions: Vec<String>,
-    accounts: Vec<String>,
-    /// The folders and accounts that the scripts of the packages may delete.
-    deletions: Vec<String>,
+    /// For the plan: what the removal keeps, or a warning about what it may delete.
+    remark: (&'static str, String),
     pruned: PrunedState,
-    /// The names and versions that no repository offers.
+    /// The installed versions that no repository offers any more, so that an undo cannot bring them back.
     lost_versions: Vec<String>,
 }
 
@@ -42,17 +41,12 @@ pub fn add_companions(
     let idle_units = contents.units.keys().filter(is_idle).filter(|unit| packages.has_unit(contents, unit));
     let services =
         contents.active_units.keys().filter(|unit| unit.ends_with(".service") && packages.has_unit(contents, unit));
-    let deletions = contents.deletions.iter().filter(|(package, _)| packages.leaving.contains(package));
-    let accounts = contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners));
-    let (deleted_accounts, accounts): (Vec<_>, Vec<_>) =
-        accounts.partition(|(name, owners)| contents.may_delete_account(name, owners));
-    let deleted_accounts = deleted_accounts.iter().map(|(name, _)| format!("the account {name}"));
 
     Arc::new(PrunedPackage {
         common: CommonAttributes::without_declaration(KIND.name, removal.name()),
         removal,
         companions: packages.list_companions(),
-        accounts: accounts.iter().map(|(name, _)| name.clone()).collect(),
+        remark: describe_remains(packages, contents),
         pruned: PrunedState {
             versions,
             active_services: services.cloned().collect(),
@@ -60,7 +54,6 @@ pub fn add_companions(
             was_replaced: packages.makes_room(),
         },
         lost_versions,
-        deletions: deletions.map(|(_, folder)| folder.clone()).chain(deleted_accounts).collect(),
     })
 }
 
@@ -83,7 +76,8 @@ impl Resource for PrunedPackage {
         for name in &self.companions {
             let found = InstalledPackage::find(name, facts).map_err(|why| path::unknown_state_problem(self, &why))?;
 
-            // It may have been marked by hand while the plan waited. The plan then differs, and is not applied.
+            // Someone may have marked the companion as manually installed since the plan was made. The plan then differs,
+            // and is not applied.
             if found.is_dependency || found.tool != PackageTool::Apt {
                 let step = PackageStep::new(PackageAction::Remove, name);
                 transaction.steps.push(PackageStep { title: None, was_dependency: true, ..step });
@@ -94,18 +88,14 @@ impl Resource for PrunedPackage {
         change.undo = Undo { script: transaction.build_undo_script(), ..Undo::default() };
         if !self.lost_versions.is_empty() {
             let lost = self.lost_versions.join(", ");
-            change
-                .undo
-                .join(Undo::never(&format!("{lost} can no longer be installed; an undo takes the newest versions")));
+            let limit = format!("{lost} can no longer be installed; an undo takes the newest versions");
+            change.undo.join(Undo::never(&limit));
         }
 
         if !self.companions.is_empty() {
             change.remarks.push(("also removes", self.companions.join(", ")));
         }
-        change.remarks.push(match self.deletions.as_slice() {
-            [] => ("keeps", self.describe_remains()),
-            things => ("warning", format!("the package's own script may delete {}", things.join(", "))),
-        });
+        change.remarks.push(self.remark.clone());
         Ok(changes)
     }
 
@@ -114,12 +104,22 @@ impl Resource for PrunedPackage {
     }
 }
 
-impl PrunedPackage {
-    fn describe_remains(&self) -> String {
-        match self.accounts.as_slice() {
-            [] => "its data".to_owned(),
-            [account] => format!("its data, and the account {account}"),
-            accounts => format!("its data, and the accounts {}", accounts.join(", ")),
+/// Returns the label and the text of the plan's remark about the folders and accounts of the leaving packages.
+fn describe_remains(packages: &LeavingPackages, contents: &PackageContents) -> (&'static str, String) {
+    let folders = contents.deletions.iter().filter(|(package, _)| packages.leaving.contains(package));
+    let mut deleted = Vec::from_iter(folders.map(|(_, folder)| folder.clone()));
+    let mut kept_accounts = Vec::new();
+    for (name, owners) in contents.accounts.iter().filter(|(_, owners)| packages.has_all(owners)) {
+        match contents.may_delete_account(name, owners) {
+            true => deleted.push(format!("the account {name}")),
+            false => kept_accounts.push(name.as_str()),
         }
+    }
+
+    match kept_accounts.as_slice() {
+        _ if !deleted.is_empty() => ("warning", format!("the package's own script may delete {}", deleted.join(", "))),
+        [] => ("keeps", "its data".to_owned()),
+        [account] => ("keeps", format!("its data, and the account {account}")),
+        accounts => ("keeps", format!("its data, and the accounts {}", accounts.join(", "))),
     }
 }

@@ -46,16 +46,17 @@ struct EnvironmentFact {
     python: bool,
     /// `NAME:NUMBER`; empty if the folder is missing.
     owner: String,
-    /// Another user who can change it.
+    /// A user other than the owner who can write to the environment.
     writer: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Choice)]
 enum EnvironmentState {
-    /// Its Python is gone, for example after an upgrade.
+    /// The environment's Python is gone, for example after an upgrade.
     Broken,
     Absent,
     Present,
+    /// The folder contains something else.
     Other,
 }
 
@@ -110,6 +111,10 @@ impl Resource for PythonEnvironment {
         wanted
     }
 
+    fn wanted_path(&self) -> WantedPath {
+        WantedPath { owner: Some(self.attributes.owner.clone()), ..WantedPath::default() }
+    }
+
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: EnvironmentFact = facts.require(self, &self.request())?;
         if fact.state == EnvironmentState::Other {
@@ -149,16 +154,16 @@ impl Resource for PythonEnvironment {
             change.action.surround(&format!("give_folder {}\n", shell::join([owner.as_str(), self.name()])), "");
         }
 
-        // Root never takes over the programs of a user. For another owner, the node looks for writers after the change.
+        // Root must not run code that another user can change. If the environment gets a new owner other than root, the
+        // node checks this after the change.
         if other_owner.is_none() || ["root", "0"].contains(&owner.as_str()) {
             let writer = fact.writer.as_deref().unwrap_or_default();
             change.judged_then = other_writer::check_other_writer(self, owner, writer, effects)?;
         }
         if !fact.python {
             if !effects.any_package() {
-                return Err(self
-                    .problem("the node has no python3")
-                    .help("declare package(\"python3-venv\") before it"));
+                let help = "declare package(\"python3-venv\") before it";
+                return Err(self.problem("the node has no python3").help(help));
             }
             change.judged_then = Some(ChangeNote::Precondition("python3 must come with a package".to_owned()));
         }
@@ -196,11 +201,11 @@ impl EnvironmentFact {
         parse_installed(if self.state == EnvironmentState::Present { &self.packages } else { &[] })
     }
 
-    /// The name of its owner, unless that is `wanted`.
+    /// The name of the folder's owner, unless `wanted` is the name or the number of that user.
     fn find_other_owner(&self, wanted: &str) -> Option<&str> {
-        let has_owner = self.state != EnvironmentState::Absent && !self.owner.is_empty();
-        let is_other = has_owner && self.owner.split(':').all(|owner| owner != wanted);
-        self.owner.split(':').next().filter(|_| is_other)
+        let mut name_and_number = non_empty(&self.owner)?.split(':');
+        let is_other = self.state != EnvironmentState::Absent && name_and_number.clone().all(|owner| owner != wanted);
+        if is_other { name_and_number.next() } else { None }
     }
 }
 
@@ -263,7 +268,7 @@ impl PythonEnvironment {
         }
     }
 
-    /// It names all packages. With only the missing ones, pip could change the version of another one.
+    /// pip gets all declared packages. With only the missing ones, it could change the version of another package.
     fn build_action(&self) -> OperationAction {
         let PythonAttributes { requirements, owner, .. } = &self.attributes;
         let function = if requirements.is_some() { "python_install_requirements" } else { "python_install" };

@@ -2,6 +2,7 @@
 
 use crate::resource::shared::*;
 use indexmap::IndexMap;
+use lazy_regex::regex_captures;
 use pep440_rs::{Version, VersionSpecifiers};
 
 #[derive(Debug)]
@@ -31,18 +32,15 @@ fn parse_package(text: &str) -> Option<PythonPackage> {
     let (name, versions) = text.split_at(text.find(['=', '<', '>', '~', '!']).unwrap_or(text.len()));
     let (name, versions) = (name.trim_end_matches(' '), versions.replace(' ', ""));
     let text = format!("{name}{versions}");
-    let versions = versions.parse().ok().filter(|_| !versions.contains(char::is_whitespace))?;
+    if versions.contains(char::is_whitespace) {
+        return None;
+    }
+    let versions = versions.parse().ok()?;
 
-    let is_word = |word: &str, more: &str| {
-        word.starts_with(|c: char| c.is_ascii_alphanumeric())
-            && word.chars().all(|c| c.is_ascii_alphanumeric() || more.contains(c))
-    };
-    let (plain, extras) = match name.split_once('[') {
-        Some((plain, extras)) => (plain, extras.strip_suffix(']').filter(|extras| is_word(extras, "._-,"))?),
-        None => (name, ""),
-    };
+    let (_, name, extras) =
+        regex_captures!(r"^([A-Za-z0-9][A-Za-z0-9._-]*)(?:\[([A-Za-z0-9][A-Za-z0-9._,-]*)\])?$", name)?;
     let extras = extras.split(',').filter(|extra| !extra.is_empty()).map(normalize_name).collect();
-    is_word(plain, "._-").then(|| PythonPackage { text, name: normalize_name(plain), versions, extras })
+    Some(PythonPackage { text, name: normalize_name(name), versions, extras })
 }
 
 /// `Zope.Interface` and `zope_interface` are the same package.
@@ -61,7 +59,7 @@ impl PythonPackage {
         non_empty(&self.versions.to_string()).unwrap_or("installed").trim_start_matches('=').to_owned()
     }
 
-    /// Returns a version that pip could choose.
+    /// Returns a version that pip could choose, for simulated facts: a bound itself, or a version just above it.
     pub fn find_example_version(&self) -> String {
         let bounds = self.versions.iter().map(|bound| bound.version());
         let mut near = bounds.flat_map(|bound| [bound.to_string(), format!("{}.0.0.1", bound.only_release())]);
@@ -85,7 +83,7 @@ impl PythonPackage {
 /// The version of each installed package, by its normal name.
 pub type InstalledVersions = IndexMap<String, String>;
 
-/// Reads the names of folders such as `zope_interface-7.2`. If a package has several, the first one counts.
+/// Reads the names of folders such as `zope_interface-7.2`. If a package has several, the first one is used.
 pub fn parse_installed(folders: &[String]) -> InstalledVersions {
     let mut versions = InstalledVersions::new();
     for (name, version) in folders.iter().filter_map(|folder| folder.rsplit_once('-')) {

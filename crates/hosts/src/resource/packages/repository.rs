@@ -2,11 +2,12 @@
 //! package lists are updated as well.
 
 use super::repository_key::{RepositoryKey, build_downloaded_key, check_fingerprints};
-use super::repository_settings::{RepositoryLack, RepositorySettings};
+use super::repository_settings::{RepositoryFault, RepositorySettings};
 use crate::impl_declared;
 use crate::resource::services::unit::{build_root_file, stage_on_node};
 use crate::resource::shared::path::{self, PathState};
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -31,21 +32,23 @@ struct RepositoryResource {
     common: CommonAttributes,
     present: bool,
     enabled: bool,
-    /// True if an address has a secret outside its login.
+    /// True if an address has a secret that is not part of `USER:TOKEN@`.
     has_secret_path: bool,
     files_by_tool: Vec<RepositoryFiles>,
 }
 
-/// The files of one tool, the key first.
+/// The repository as one package tool needs it. The node's tool is not known until the plan, so there is one for each tool.
 #[derive(Debug)]
 struct RepositoryFiles {
     tool: PackageTool,
+    /// The key, if there is one, and then the source file.
     files: Vec<Arc<dyn Resource>>,
+    /// The path of the source file, which has the addresses.
     source: String,
-    lack: Option<RepositoryLack>,
+    fault: Option<RepositoryFault>,
 }
 
-/// The files that a repository may have of its own, with any tool.
+/// The paths that belong to this repository alone, with any package tool.
 fn list_repository_paths(name: &str) -> Vec<String> {
     let tools = PackageTool::ALL.map(PackageTool::rules).into_iter();
     let sources = tools.clone().filter(|tool| !tool.shares_source_file).map(|tool| (tool.source_path)(name));
@@ -53,8 +56,7 @@ fn list_repository_paths(name: &str) -> Vec<String> {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || "._-".contains(c);
-    if from.name.starts_with(['.', '-']) || !from.name.chars().all(is_allowed) {
+    if !regex_is_match!("^[A-Za-z0-9_][A-Za-z0-9._-]*$", from.name) {
         return Err(from
             .problem("this is not a valid repository name")
             .expected("expected letters, digits, `.`, `_` and `-`: it is used as a file name"));
@@ -109,7 +111,7 @@ fn build_files(
         }
         files.push(build_root_file(from, &source, to_content(&text), &values)?);
     }
-    Ok(RepositoryFiles { tool, files, source, lack: (rules.find_lack)(settings) })
+    Ok(RepositoryFiles { tool, files, source, fault: (rules.find_fault)(settings) })
 }
 
 impl_declared!(RepositoryResource, KIND.name);
@@ -136,47 +138,48 @@ impl Resource for RepositoryResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let Some(of_tool) = self.find_files(facts) else {
+        let Some(tool_files) = self.find_files(facts) else {
             return Err(self.problem(&format!("repositories are not supported on family `{}`", facts.family)));
         };
-        if let Some(lack) = of_tool.lack.filter(|_| self.present) {
-            return Err(self.problem(lack.what).expected(lack.expected));
+        if self.present
+            && let Some(fault) = tool_files.fault
+        {
+            return Err(self.problem(fault.what).expected(fault.expected));
         }
 
         let mut effects = effects.clone();
-        for file in &of_tool.files {
-            // The script creates the folder of a key.
-            effects.brought.insert(Effect::Path(path::parent_folder(file.name()).to_owned()));
-        }
+        // The script creates the folder of a key.
+        let folders = tool_files.files.iter().map(|file| path::parent_folder(file.name()).to_owned());
+        effects.brought.extend(folders.map(Effect::Path));
 
         let (mut changes, mut verb) = (Vec::new(), None);
-        for file in &of_tool.files {
-            // The name of a block is more than its path.
+        for file in &tool_files.files {
+            // The name of a `block` also has its marker, so the path comes from its claim.
             let path = file.claim().map_or(file.name(), |(path, _)| path);
             for change in file.compare(facts, &effects, force)? {
-                let is_section = of_tool.tool.rules().shares_source_file && path == of_tool.source;
+                let is_section = tool_files.tool.rules().shares_source_file && path == tool_files.source;
                 verb = Some(if is_section { self.find_section_verb(&**file, facts) } else { change.verb });
                 changes.push((path, change));
             }
         }
         let Some(verb) = verb else { return Ok(Vec::new()) };
 
-        let mut change = self.merge_changes(changes, of_tool, verb, &effects);
-        change.obstacles.extend(self.ask_for_older_lists(of_tool, &effects));
+        let mut change = self.merge_changes(changes, tool_files, verb, &effects);
+        change.obstacles.extend(self.build_conflict_check(tool_files, &effects));
         Ok(vec![change])
     }
 
     fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
-        let of_tool = self.find_files(facts).filter(|_| self.present)?;
-        let source = &of_tool.source;
+        let tool_files = self.find_files(facts).filter(|_| self.present)?;
+        let source = &tool_files.source;
 
-        if of_tool.tool.rules().shares_source_file && self.declaration().secrets.has("uris") {
+        if tool_files.tool.rules().shares_source_file && self.declaration().secrets.has("uris") {
             return Some(PublicSecret {
                 whereabouts: format!("in `uris`, which all users can read in {source}"),
                 remedy: format!("write the repository with a `block`, and give `file {source}` a `mode`"),
             });
         }
-        (of_tool.tool == PackageTool::Apt && self.has_secret_path).then(|| PublicSecret {
+        (tool_files.tool == PackageTool::Apt && self.has_secret_path).then(|| PublicSecret {
             whereabouts: "in the path of an address, which all users can read in apt's cache".to_owned(),
             remedy: format!(
                 "pass it as a login, as in `https://USER:TOKEN@example.com/`, or write `file {source}` yourself"
@@ -185,7 +188,7 @@ impl Resource for RepositoryResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        for file in self.find_files(facts).iter().flat_map(|of_tool| &of_tool.files) {
+        for file in self.find_files(facts).iter().flat_map(|tool_files| &tool_files.files) {
             file.simulate(facts);
         }
     }
@@ -193,12 +196,16 @@ impl Resource for RepositoryResource {
 
 impl RepositoryResource {
     fn files(&self) -> impl Iterator<Item = &Arc<dyn Resource>> {
-        self.files_by_tool.iter().flat_map(|of_tool| &of_tool.files)
+        self.files_by_tool.iter().flat_map(|tool_files| &tool_files.files)
     }
 
-    fn ask_for_older_lists(&self, of_tool: &RepositoryFiles, effects: &PlannedEffects) -> Option<Obstacle> {
-        let is_read = of_tool.tool == PackageTool::Apt && self.present && self.enabled && !effects.follows_command;
-        let (_, text) = of_tool.files.last().filter(|_| is_read)?.texts().pop()?;
+    /// Builds the check on the node for another source list with the same address and another key, which apt would refuse.
+    fn build_conflict_check(&self, tool_files: &RepositoryFiles, effects: &PlannedEffects) -> Option<Obstacle> {
+        if tool_files.tool != PackageTool::Apt || !self.present || !self.enabled || effects.follows_command {
+            return None;
+        }
+
+        let (_, text) = tool_files.files.last()?.texts().pop()?;
         let read = |field: &str| text.lines().find_map(|line| line.strip_prefix(field));
 
         let (addresses, suites, key) = (read("URIs: ")?, read("Suites: ")?, read("Signed-By: ")?);
@@ -208,19 +215,18 @@ impl RepositoryResource {
 
         let changed = effects.settled.iter().flat_map(|resource| resource.id().footprint().paths);
         let changed = Vec::from_iter(changed.filter(|path| path.starts_with("/etc/apt/sources.list")));
-        let call = ["print_contradicting_sources", &pairs, key, &of_tool.source]
-            .into_iter()
-            .chain(changed.iter().map(String::as_str));
+        let mut call = vec!["print_contradicting_sources", &pairs, key, &tool_files.source];
+        call.extend(changed.iter().map(String::as_str));
 
         let help = "declare that list before the repository, as `file PATH: {ensure: absent}`, or remove its line with a `line`";
         Some(Obstacle::new(call, "apt would refuse it, because an older list has the same address", help))
     }
 
     fn find_files(&self, facts: &Facts) -> Option<&RepositoryFiles> {
-        self.files_by_tool.iter().find(|of_tool| of_tool.tool.rules().family == facts.family)
+        self.files_by_tool.iter().find(|tool_files| tool_files.tool.rules().family == facts.family)
     }
 
-    /// A section is added or removed, while its file only changes.
+    /// For pacman, whose repositories are sections of one file: the file only changes, but the section is added or removed.
     fn find_section_verb(&self, section: &dyn Resource, facts: &Facts) -> OperationVerb {
         let begin = format!("# BEGIN repository {}\n", self.name());
         let has_section = section.requests().iter().any(|request| {
@@ -239,7 +245,7 @@ impl RepositoryResource {
     fn merge_changes(
         &self,
         changes: Vec<(&str, ResourceChange)>,
-        of_tool: &RepositoryFiles,
+        tool_files: &RepositoryFiles,
         verb: OperationVerb,
         effects: &PlannedEffects,
     ) -> ResourceChange {
@@ -257,21 +263,22 @@ impl RepositoryResource {
 
         if changes.iter().all(|(_, change)| change.guard.is_some()) && !self.present {
             let tests: Vec<String> = changes.iter().map(|(path, _)| format!("[ -e {} ]", shell::quote(path))).collect();
-            let (bringer, precondition) = path::name_bringer(&of_tool.source, effects);
+            let (bringer, precondition) = path::name_bringer(&tool_files.source, effects);
             merged.guard = Some(CommandGuard::only_if(&tests.join(" || "), "it does not exist"));
             merged.title += &format!(" if {bringer} brings it");
             merged.judged_then = Some(ChangeNote::Precondition(precondition.to_owned()));
         }
 
-        let paths = of_tool.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path);
+        let paths = tool_files.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path);
         let mut script = format!("repository_keep {}\n", shell::join(paths));
         for (path, change) in changes {
             merged.replaces.extend(change.replaces);
             merged.undo.join(change.undo);
-            add_file_diff(&mut merged.diff, change.diff, path, path == of_tool.source);
+            add_file_diff(&mut merged.diff, change.diff, path, path == tool_files.source);
 
             // Each part runs as its own script, with its own upload as `$1`.
-            let action = stage_on_node(change.action);
+            let mut action = change.action;
+            stage_on_node(&mut action);
             let numbers = (merged.action.uploads.len() + 1..).take(action.uploads.len());
             let arguments: String = numbers.map(|number| format!(" \"${{{number}}}\"")).collect();
             script += &format!("part() (\n{})\npart{arguments}\n", action.to_script());
@@ -279,8 +286,8 @@ impl RepositoryResource {
         }
 
         if self.present && self.enabled {
-            let tool = of_tool.tool.name();
-            script += &format!("repository_lists {tool} {} {}\n", shell::quote(&of_tool.source), self.name());
+            let tool = tool_files.tool.name();
+            script += &format!("repository_lists {tool} {} {}\n", shell::quote(&tool_files.source), self.name());
         }
         merged.action.code = ActionCode::Script(script + "repository_done\n");
         merged

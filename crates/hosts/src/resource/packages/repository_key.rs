@@ -1,6 +1,6 @@
 //! The key of a `repository`: its text, or an address with the fingerprint.
 
-use super::openpgp_key::{self, PublicKeys};
+use super::openpgp_key::{self, PGP_BEGIN, PublicKeys};
 use crate::impl_declared;
 use crate::resource::fetch::web_source;
 use crate::resource::files::file::FileResource;
@@ -8,8 +8,7 @@ use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::shared::path::{self, ContentDetail, PathState};
 use crate::resource::shared::*;
 
-const PGP_KEY: &str = "-----BEGIN PGP PUBLIC KEY BLOCK-----";
-const RSA_KEY: &str = "-----BEGIN PUBLIC KEY-----";
+const RSA_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
 
 #[derive(Debug)]
 pub enum RepositoryKey {
@@ -24,7 +23,7 @@ impl AttributeValue for RepositoryKey {
         if key.starts_with("https://") || key.starts_with("http://") {
             return web_source::check_url(given.from, given.key, key).map(RepositoryKey::Address);
         }
-        if !key.contains(PGP_KEY) && !key.contains(RSA_KEY) {
+        if !key.contains(PGP_BEGIN) && !key.contains(RSA_BEGIN) {
             let expected = "expected its address, the text of an armored PGP public key, or an RSA key for apk";
             return Err(given.problem("is not a public key").expected(expected));
         }
@@ -33,12 +32,13 @@ impl AttributeValue for RepositoryKey {
 }
 
 impl RepositoryKey {
+    /// A key at an address is always a PGP key.
     pub fn is_pgp(&self) -> bool {
-        !matches!(self, RepositoryKey::Text(text) if !text.contains(PGP_KEY))
+        if let RepositoryKey::Text(text) = self { text.contains(PGP_BEGIN) } else { true }
     }
 
     pub fn is_rsa(&self) -> bool {
-        matches!(self, RepositoryKey::Text(text) if text.contains(RSA_KEY))
+        matches!(self, RepositoryKey::Text(text) if text.contains(RSA_BEGIN))
     }
 }
 
@@ -118,10 +118,11 @@ impl Resource for DownloadedKey {
         let is_simulated = found.fingerprints == Some(self.format_fingerprints());
         let is_same = is_simulated || found_keys.as_ref().is_some_and(|keys| keys.have(&self.source.fingerprints));
 
+        // The content is not known before the download. An empty digest never matches, so it makes the file change.
         let sha256 = if is_same { found.sha256.clone() } else { Some(String::new()) };
         let mut changes = FileResource { sha256, ..self.file.clone() }.compare_found(&found, facts, effects, force)?;
 
-        // A repository shows only the attributes that have a value before.
+        // A repository shows only the attributes that had a value before, so a missing key is shown as `none`.
         let before = found_keys.map_or("none".to_owned(), |keys| keys.fingerprints.join(", "));
         let after = format!("{} from {}", self.format_fingerprints(), self.source.url);
         for attribute in changes.iter_mut().flat_map(|change| &mut change.diff.attributes) {

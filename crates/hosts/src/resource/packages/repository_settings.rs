@@ -17,7 +17,7 @@ pub struct RepositorySettings {
     #[attribute(read = read_words)]
     pub components: Vec<String>,
     /// For apt: `deb`, `deb-src` or both.
-    #[attribute(default = TYPE, read = read_types)]
+    #[attribute(default = DEFAULT_TYPE, read = read_types)]
     pub types: Vec<String>,
     /// For apt: the architectures, such as `amd64`.
     #[attribute(read = read_words)]
@@ -46,7 +46,7 @@ pub struct RepositorySettings {
     pub enabled: bool,
 }
 
-const TYPE: &str = "deb";
+const DEFAULT_TYPE: &str = "deb";
 
 fn read_words(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
     let words = given.list()?;
@@ -58,10 +58,10 @@ fn read_words(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
 }
 
 fn read_types(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
-    read_words(given).map(|types| if types.is_empty() { vec![TYPE.to_owned()] } else { types })
+    read_words(given).map(|types| if types.is_empty() { vec![DEFAULT_TYPE.to_owned()] } else { types })
 }
 
-/// apk looks for the name in the signature.
+/// apk finds a key by the file name that the signature gives, so that name can be set.
 fn read_key_name(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     let name = given.line()?;
     if name.starts_with(['.', '-']) || !name.chars().all(|c| c.is_ascii_alphanumeric() || "._-@".contains(c)) {
@@ -72,10 +72,9 @@ fn read_key_name(given: &GivenAttribute<'_>) -> Result<String, Problem> {
 }
 
 impl RepositorySettings {
-    /// The lack of a tool that needs a PGP key.
-    pub fn find_key_lack(&self) -> Option<RepositoryLack> {
-        let is_other = self.key.as_ref().is_some_and(|key| !key.is_pgp());
-        is_other.then_some(RepositoryLack {
+    /// For the tools that need a PGP key: the fault if `key` is an RSA key.
+    pub fn find_pgp_key_fault(&self) -> Option<RepositoryFault> {
+        (!self.key.as_ref()?.is_pgp()).then_some(RepositoryFault {
             what: "`key` is an RSA key, which only apk uses",
             expected: "expected the text of an armored PGP public key",
         })
@@ -84,7 +83,7 @@ impl RepositorySettings {
 
 /// Why a package tool cannot use a repository as declared.
 #[derive(Clone, Copy, Debug)]
-pub struct RepositoryLack {
+pub struct RepositoryFault {
     pub what: &'static str,
     pub expected: &'static str,
 }

@@ -12,18 +12,14 @@ use suil_base::core::shell;
 #[derive(Debug)]
 pub struct RestoredFile {
     common: CommonAttributes,
-    copy: String,
     /// The original may contain a secret, so its digest is in no script and no diff.
-    sha256: String,
+    original: PackagedOriginal,
 }
 
 impl RestoredFile {
     pub fn new(original: &PackagedOriginal) -> RestoredFile {
-        RestoredFile {
-            common: CommonAttributes::without_declaration(file::KIND.name, &original.path),
-            copy: original.copy.clone(),
-            sha256: original.sha256.clone(),
-        }
+        let common = CommonAttributes::without_declaration(file::KIND.name, &original.path);
+        RestoredFile { common, original: original.clone() }
     }
 }
 
@@ -35,7 +31,7 @@ impl Resource for RestoredFile {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_texts([("path", self.name()), ("source", &self.copy)])
+        PlainValue::from_texts([("path", self.name()), ("source", &self.original.copy)])
     }
 
     fn is_wanted(&self) -> bool {
@@ -43,21 +39,21 @@ impl Resource for RestoredFile {
     }
 
     fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let path = self.name();
+        let PackagedOriginal { path, copy, sha256, .. } = &self.original;
         let found: PathState = facts.require(self, &request_digest(path))?;
-        if found.kind != PathType::File || found.sha256.as_ref() == Some(&self.sha256) {
+        if found.kind != PathType::File || found.sha256.as_ref() == Some(sha256) {
             return Ok(Vec::new());
         }
 
         // If suil has written only some lines, it cannot tell whether the others were edited by hand.
         let is_whole =
-            NodeMemory::read(facts).find_note(&name_path_subject(path)).is_some_and(|one| one.digest.is_some());
+            NodeMemory::read(facts).find_note(&name_path_subject(path)).is_some_and(|note| note.digest.is_some());
         let preparation = if is_whole { String::new() } else { ReplacedFile::new(path, FoundFile::Edited).to_script() };
 
         let replaced = ReplacedFile::with_state(path, &found);
         Ok(vec![ResourceChange {
             title: format!("restore the original of {path}"),
-            action: OperationAction::call("restore_original", [self.copy.as_str(), path]),
+            action: OperationAction::call("restore_original", [copy, path]),
             guard: Some(CommandGuard::only_if(&format!("[ -f {} ]", shell::quote(path)), "its package has removed it")),
             preparation,
             remarks: Vec::from_iter((!is_whole).then(|| ("keeps", originals::EDITED_COPY.to_owned()))),
@@ -73,6 +69,7 @@ impl Resource for RestoredFile {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        path::simulate_state(facts, &request_digest(self.name()), |state| state.sha256 = Some(self.sha256.clone()));
+        let sha256 = &self.original.sha256;
+        path::simulate_state(facts, &request_digest(self.name()), |state| state.sha256 = Some(sha256.clone()));
     }
 }

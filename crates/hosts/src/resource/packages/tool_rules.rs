@@ -1,7 +1,7 @@
 //! The rules in which the package tools of nodes differ.
 
 use super::installed_package::InstalledPackage;
-use super::repository_settings::{RepositoryLack, RepositorySettings};
+use super::repository_settings::{RepositoryFault, RepositorySettings};
 use super::tools::{apk, apt, dnf, pacman, zypper};
 use crate::resource::shared::PackageTool;
 
@@ -12,7 +12,7 @@ pub struct ToolRules {
     pub database: &'static str,
     /// Reads the lines of that database for one package.
     pub parse: fn(&str) -> InstalledPackage,
-    /// Such a line for a name and a version.
+    /// Formats the line of that database for a name and a version, for simulated facts.
     pub format_installed: fn(&str, &str) -> String,
     /// True if a desired version may omit the epoch and the release.
     pub has_short_versions: bool,
@@ -26,16 +26,17 @@ pub struct ToolRules {
     pub purges: bool,
     /// The command or the file with which a user releases a held package.
     pub release_hold: &'static str,
-    /// The beginnings of the paths that decide which packages it finds.
+    /// The prefixes of the configuration paths that decide which packages the tool finds.
     pub settings: &'static [&'static str],
-    /// The key of the repository with this name and `key_name`.
+    /// The path of a repository's key, from the repository's name and its `key_name`.
     pub key_path: fn(&str, Option<&str>) -> String,
     pub source_path: fn(&str) -> String,
     /// True if all repositories are blocks of one file.
     pub shares_source_file: bool,
     /// The text of a repository, from its name and the path of its key.
     pub format_source: fn(&RepositorySettings, &str, &str) -> String,
-    pub find_lack: fn(&RepositorySettings) -> Option<RepositoryLack>,
+    /// Says why the tool cannot use a repository as declared.
+    pub find_fault: fn(&RepositorySettings) -> Option<RepositoryFault>,
 }
 
 impl PackageTool {

@@ -1,10 +1,10 @@
-//! The jobs that Ansible's `cron` has written, each after a line `#Ansible: NAME`. A job of suil never runs beside its twin.
+//! Takes over the cron jobs that Ansible's `cron` module has written, each after a line `#Ansible: NAME`.
+//!
+//! A *twin* is a job of Ansible that matches a `cron` resource. suil changes or removes the twin, so that the job does not run twice.
 
 use super::cron_job::CronAttributes;
 use crate::resource::shared::*;
 use suil_base::core::shell;
-
-const FACT: &str = "ansible_jobs";
 
 #[derive(Fields)]
 struct AnsibleJobsFact {
@@ -35,7 +35,7 @@ impl<'a> CronLine<'a> {
         Some(CronLine { schedule, user, command: rest })
     }
 
-    /// Only the files in `/etc` name the user.
+    /// The line as it is written in `file`. Only the files in `/etc` have a column for the user.
     fn format_for(&self, file: &str) -> String {
         let user = file.starts_with("/etc/").then_some(self.user);
         self.schedule.iter().copied().chain(user).chain([self.command]).collect::<Vec<_>>().join(" ")
@@ -54,7 +54,8 @@ impl<'a> AnsibleJob<'a> {
     fn parse(record: &'a str) -> Option<AnsibleJob<'a>> {
         let (file, rest) = record.split_once('\t')?;
         let (name, text) = rest.split_once('\t')?;
-        let owner = file.rsplit('/').next().filter(|_| !file.starts_with("/etc/"));
+        // A crontab outside `/etc` is named after its user.
+        let owner = if file.starts_with("/etc/") { None } else { file.rsplit('/').next() };
         Some(AnsibleJob { record, file, name, line: CronLine::parse(text, owner)? })
     }
 
@@ -74,19 +75,20 @@ impl<'a> AnsibleJob<'a> {
             None => (OperationVerb::Remove, format!("remove Ansible's job {} from {}", self.name, self.file)),
         };
         let script = format!("ansible_job_set {}\n", shell::join([self.file, self.name, &text]));
-        // The script saves the file.
+        // The script saves the file for an undo itself.
         let undo = Undo::needless();
         ResourceChange { verb, title, undo, diff, action: OperationAction::script(script), ..ResourceChange::default() }
     }
 }
 
-/// The place at which Ansible would look for a job. If the job is there, its role can go back to Ansible without a second copy.
+/// The name and the file under which Ansible would look for a job. If suil writes the job there, a user can return to
+/// Ansible without getting a second copy.
 #[derive(Debug)]
 pub(super) struct AnsiblePlace {
     name: String,
     user: String,
     /// `None` for the crontab of the user.
-    file: Option<String>,
+    pub file: Option<String>,
 }
 
 impl AnsiblePlace {
@@ -112,26 +114,21 @@ impl AnsiblePlace {
         }
 
         // The job is found by the name of the resource, which must not fit other jobs too.
-        let is_lost = |word: &str| word.contains(char::is_alphabetic) && simplify_job_name(word).is_empty();
-        if name.split_whitespace().any(is_lost) {
+        let vanishes_from_name = |word: &str| word.contains(char::is_alphabetic) && simplify_job_name(word).is_empty();
+        if name.split_whitespace().any(vanishes_from_name) {
             return Err(from.attribute_problem("ansible_name", "has a word without Latin letters"));
         }
         let user = attributes.user.clone();
         let expected = name_ansible_job(file.unwrap_or(&user), &name);
         if from.name != expected {
-            return Err(from
-                .problem("its name does not match `ansible_name`")
-                .expected(format!("expected `{expected}`")));
+            let problem = from.problem("its name does not match `ansible_name`");
+            return Err(problem.expected(format!("expected `{expected}`")));
         }
         Ok(Some(AnsiblePlace { name, user, file: file.map(|file| format!("/etc/cron.d/{file}")) }))
     }
 
-    /// True for a file of `/etc/cron.d`, and false for the crontab of a user.
-    pub fn has_file(&self) -> bool {
-        self.file.is_some()
-    }
-
-    /// The name in the node's list: `anna-backup of anna: Backup`. A file takes the place of the user.
+    /// The name under which the node lists the job as managed by suil: `anna-backup of anna: Backup`. A job in
+    /// `/etc/cron.d` has its file in place of the user.
     pub fn name_entry(&self, resource_name: &str) -> String {
         format!("{resource_name} of {}: {}", self.file.as_ref().unwrap_or(&self.user), self.name)
     }
@@ -149,16 +146,14 @@ impl AnsiblePlace {
         let file = self.file.as_deref().unwrap_or_default();
         let shown = self.file.clone().unwrap_or_else(|| format!("the crontab of {}", line.user));
         let text = line.format_for(file);
+        let script = format!("ansible_job_add {}\n", shell::join([file, &self.name, &text, line.user]));
 
         ResourceChange {
             verb: OperationVerb::Create,
             title: format!("add the job {} to {shown}", self.name),
-            // The script saves the file.
+            // The script saves the file for an undo itself.
             undo: Undo::needless(),
-            action: OperationAction::script(format!(
-                "ansible_job_add {}\n",
-                shell::join([file, &self.name, &text, line.user])
-            )),
+            action: OperationAction::script(script),
             diff: ResourceDiff::of("job", None, Some(&text)),
             ..ResourceChange::default()
         }
@@ -179,12 +174,12 @@ pub(super) struct WantedJobs {
 }
 
 pub(super) fn request_ansible_jobs() -> FactRequest {
-    FactRequest::typed::<AnsibleJobsFact>(FACT, ["-"]).outside_state()
+    FactRequest::typed::<AnsibleJobsFact>("ansible_jobs", ["-"]).outside_state()
 }
 
 impl WantedJobs {
-    /// Completes the `changes` of the resource's own file. A single job stays where Ansible has written it, because it may
-    /// need the variables of that file. Otherwise the own file replaces Ansible's jobs.
+    /// Adjusts the `changes` of the resource's file for its twins. A single job stays where Ansible has written it, because
+    /// it may need the variables of that file. Otherwise the twins are removed.
     pub fn replace_twins(&self, facts: &Facts, mut changes: Vec<ResourceChange>) -> Vec<ResourceChange> {
         let records = read_records(facts);
         let twins = self.find_twins(&records);
@@ -225,7 +220,7 @@ impl WantedJobs {
             let has_user = self.absent_user.as_deref() == Some(job.line.user)
                 || wanted.iter().any(|line| line.user == job.line.user);
             let has_name = has_full_name || simplify_job_name(job.name) == simplify_job_name(&self.name);
-            wanted.contains(&job.line) || has_user && has_name
+            wanted.contains(&job.line) || (has_user && has_name)
         };
         records.iter().filter_map(|record| AnsibleJob::parse(record)).filter(is_twin).collect()
     }

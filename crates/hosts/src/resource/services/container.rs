@@ -1,7 +1,7 @@
 //! `container`: a container of Podman or Docker that runs as a service of systemd.
 //!
-//! It consists of a file with its secrets, a unit file or a quadlet, and the service. A label of the container has the
-//! digest of what was asked for, so a container that another person replaced is found.
+//! It consists of a file with its secrets, the service, and either a unit file or a *quadlet*, from which Podman generates the unit.
+//! A label on the container has the digest of its declaration, so suil notices if someone has replaced the container.
 
 use super::container_attributes::{ContainerAttributes, ContainerEngine, PullPolicy};
 use super::container_spec::{ContainerSpec, UnitForm, find_companion_path};
@@ -12,6 +12,7 @@ use super::unit::{self, build_unit};
 use crate::impl_declared;
 use crate::resource::shared::path::{self, PathState};
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -34,10 +35,12 @@ struct ContainerResource {
     common: CommonAttributes,
     /// `None`: the container is absent.
     spec: Option<ContainerSpec>,
-    /// The same as 0.2.0 has written it. A container that runs in that form is not restarted for an upgrade alone.
+    /// The container as suil 0.2.0 wrote it. A container that still runs in that form is not restarted only because suil
+    /// was upgraded.
     earlier_spec: Option<ContainerSpec>,
-    /// `None` if it is absent and the data does not say which program runs it. Then the node's unit file says it.
+    /// `None` if an absent container is declared without `engine`. The node then finds the engine in the unit file.
     engine: Option<ContainerEngine>,
+    /// The file with the secret environment variables.
     secrets: Arc<dyn Resource>,
     secret_labels: PrivateFile,
     /// Removes the file that the node writes for the volumes of the image.
@@ -64,9 +67,7 @@ fn find_footprint(name: &str) -> Footprint {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let mut chars = from.name.chars();
-    let starts_well = chars.next().is_some_and(|c| c.is_ascii_alphanumeric());
-    if !starts_well || !chars.all(|c| c.is_ascii_alphanumeric() || "_.-".contains(c)) {
+    if !regex_is_match!("^[A-Za-z0-9][A-Za-z0-9_.-]*$", from.name) {
         return Err(from
             .problem("this is not a valid name of a container")
             .expected("expected letters, digits and `_.-`, such as `web`"));
@@ -133,13 +134,16 @@ impl Resource for ContainerResource {
     }
 
     fn requests(&self) -> Vec<FactRequest> {
-        let parts = [&self.secrets, &self.unit.file, &self.quadlet.file].into_iter();
-        let services = [&self.unit, &self.quadlet].into_iter().filter_map(|unit| unit.service.as_ref());
-        let removals = [&self.unit.removal, &self.quadlet.removal];
         let mut requests = vec![self.request()];
         requests.extend(self.secret_labels.requests());
-        requests.extend(self.spec.is_none().then(|| self.volume_options.requests()).into_iter().flatten());
-        add_missing(&mut requests, parts.chain(services).chain(removals).flat_map(|part| part.requests()));
+        if self.spec.is_none() {
+            requests.extend(self.volume_options.requests());
+        }
+
+        let (unit, quadlet) = (&self.unit, &self.quadlet);
+        let files = [&self.secrets, &unit.file, &quadlet.file].into_iter();
+        let parts = files.chain(&unit.service).chain(&quadlet.service).chain([&unit.removal, &quadlet.removal]);
+        add_missing(&mut requests, parts.flat_map(|part| part.requests()));
         requests
     }
 
@@ -182,15 +186,16 @@ impl Resource for ContainerResource {
             return service.compare(facts, effects, false);
         }
 
-        // The service itself is compared with facts that have its file already.
-        let is_new =
-            UnitState::read(facts, &UnitForm::Service.file_name(self.name())).is_ok_and(|state| state.is_missing());
+        let unit_state = UnitState::read(facts, &UnitForm::Service.file_name(self.name()));
+        let is_new = unit_state.is_ok_and(|state| state.is_missing());
+
+        // The service is compared with the facts as they will be once its files are written.
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
-        let mut all = found.keep_unnamed_volumes(self.name(), Some(spec));
-        all.extend(self.compare_files(&found, &mut facts, &mut effects, force)?);
+        let mut all_changes = found.keep_unnamed_volumes(self.name(), Some(spec));
+        all_changes.extend(self.compare_files(&found, &mut facts, &mut effects, force)?);
 
         let mut changes = service.compare(&facts, &effects, force)?;
-        if !all.is_empty() || !found.runs_as(spec) {
+        if !all_changes.is_empty() || !found.runs_as(spec) {
             changes.extend(service.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &changes)));
         }
         if !found.runs_as(spec)
@@ -201,13 +206,13 @@ impl Resource for ContainerResource {
         for change in &mut changes {
             self.complete_start(change, spec, &found, is_new);
         }
-        all.extend(found.set_aside(self.name()).into_iter().chain(changes));
+        all_changes.extend(found.set_aside(self.name()).into_iter().chain(changes));
 
         // The old container runs until the new image is on the node.
-        if !all.is_empty() && (!found.has_image() || spec.options.pull == PullPolicy::Always) {
-            all.insert(0, build_fetch(spec));
+        if !all_changes.is_empty() && (!found.has_image() || spec.options.pull == PullPolicy::Always) {
+            all_changes.insert(0, build_fetch(spec));
         }
-        Ok(all)
+        Ok(all_changes)
     }
 
     fn find_public_secret(&self, facts: &Facts) -> Option<PublicSecret> {
@@ -238,9 +243,7 @@ impl Resource for ContainerResource {
 
         let ContainerUnit { file, service, .. } = self.unit_of(form);
         file.simulate(facts);
-        if let Some(service) = service {
-            service.simulate(facts);
-        }
+        service.iter().for_each(|service| service.simulate(facts));
         facts.simulate(&self.request(), |state: &mut ContainerState| match &self.spec {
             Some(spec) => state.simulate_start(spec),
             None => state.simulate_removal(),
@@ -287,25 +290,24 @@ impl ContainerResource {
 
         let form = found.form();
         let old_unit = found.list_files().contains(&form.other()).then_some(&self.unit_of(form.other()).removal);
-        let mut all = Vec::new();
+        let mut all_changes = Vec::new();
         for part in old_unit.into_iter().chain([&self.secrets, &self.unit_of(form).file]) {
             let mut changes = part.compare(facts, effects, force)?;
             if part.id() == self.secrets.id() && part.is_wanted() {
-                for change in &mut changes {
-                    change.action = unit::stage_on_node(std::mem::take(&mut change.action));
-                }
+                changes.iter_mut().for_each(|change| unit::stage_on_node(&mut change.action));
             }
             unit::assume_changes(&**part, &changes, facts, effects);
-            all.extend(changes);
+            all_changes.extend(changes);
         }
 
-        // Which form the package reads was known from the release of the system only.
+        // Podman is not installed yet, so its support for quadlets was guessed from the release of the system. The node
+        // checks the guess.
         let is_guessed = form == UnitForm::Quadlet && !found.has_engine();
-        let mut all = self.secret_labels.order_changes(label_changes, all);
-        if is_guessed && let Some(change) = all.last_mut() {
+        let mut all_changes = self.secret_labels.order_changes(label_changes, all_changes);
+        if is_guessed && let Some(change) = all_changes.last_mut() {
             change.action.surround("", "container_reads_quadlets\n");
         }
-        Ok(all)
+        Ok(all_changes)
     }
 
     /// Completes a change of the service if it starts the container.
@@ -323,7 +325,8 @@ impl ContainerResource {
         }
     }
 
-    /// False for a container with an anonymous volume, because its next restart would delete the data.
+    /// True if the container runs as `earlier_spec` and can stay so. With an anonymous volume it cannot, because its next
+    /// restart would delete the data.
     fn runs_in_earlier_form(&self, found: &ContainerState, facts: &Facts) -> bool {
         let Some(earlier) = &self.earlier_spec else { return false };
         let has_text = |file: &Arc<dyn Resource>, text: Option<String>| {
@@ -349,33 +352,33 @@ impl ContainerResource {
         self.unit_of(found.form()).service.as_ref()
     }
 
-    /// Images and volumes stay.
+    /// Removes the container and its files, but keeps images and volumes.
     fn remove(
         &self,
         found: &ContainerState,
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
-        let mut all = found.keep_unnamed_volumes(self.name(), None);
+        let mut all_changes = found.keep_unnamed_volumes(self.name(), None);
         let files = found.list_files();
         for form in &files {
-            all.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
+            all_changes.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
         }
-        all.extend(self.secrets.compare(facts, effects, false)?);
-        all.extend(self.secret_labels.compare(facts, effects, false)?);
-        all.extend(self.volume_options.compare(facts, effects, false)?);
+        all_changes.extend(self.secrets.compare(facts, effects, false)?);
+        all_changes.extend(self.secret_labels.compare(facts, effects, false)?);
+        all_changes.extend(self.volume_options.compare(facts, effects, false)?);
         if found.exists() {
-            all.push(ResourceChange {
+            all_changes.push(ResourceChange {
                 verb: OperationVerb::Remove,
                 title: format!("remove the container {}", self.name()),
                 diff: ResourceDiff::of("container", Some(found.state()), None),
                 action: OperationAction::call("container_remove", [found.engine.word(), self.name()]),
-                // Its unit starts a new one.
+                // An undo restores the unit, which starts a new container.
                 undo: if files.is_empty() { Undo::never("the container is deleted") } else { Undo::needless() },
                 ..ResourceChange::default()
             });
         }
-        Ok(all)
+        Ok(all_changes)
     }
 }
 

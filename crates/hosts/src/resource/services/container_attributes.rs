@@ -1,4 +1,4 @@
-//! The attributes of a `container`. They refuse what the container's program would refuse.
+//! The attributes of a `container`. Values that Podman or Docker would refuse are refused here already.
 
 use super::unit_text::format_unit_value;
 use crate::resource::shared::*;
@@ -27,11 +27,10 @@ impl Attributes for Option<ContainerOptions> {
         &Attribute::join::<{ 1 + ContainerOptions::TABLE.len() }>(&[ContainerPresence::TABLE, ContainerOptions::TABLE]);
 
     fn read(from: &ResourceAttributes<'_>) -> Result<Self, Problem> {
-        ContainerPresence::read(from)?
-            .ensure
-            .is_present()
-            .then(|| ContainerOptions::read(from)?.check(from))
-            .transpose()
+        match ContainerPresence::read(from)?.ensure {
+            Ensure::Present => ContainerOptions::read(from)?.check(from).map(Some),
+            Ensure::Absent => Ok(None),
+        }
     }
 }
 
@@ -136,7 +135,8 @@ impl NamedValues {
         self.0.iter().map(|(name, value)| format!("{name}={value}"))
     }
 
-    /// The content of a file with them, unless there are none. Both programs take its lines literally.
+    /// The content of a file with one `NAME=value` on each line; `None` if there are no values. Podman and Docker read the
+    /// lines literally.
     pub fn format_file(&self) -> Option<String> {
         self.is_set().then(|| self.list_settings().map(|setting| setting + "\n").collect())
     }
@@ -170,7 +170,7 @@ impl WantedValue for NamedValues {
     }
 }
 
-/// The pattern of a value, and what a message says about another value.
+/// The pattern that a value must match, and the `expected` text of the error if it does not.
 struct ValueForm(&'static Lazy<Regex>, &'static str);
 
 static IMAGE: ValueForm = ValueForm(&WORD, "expected an image such as `docker.io/library/nginx:1.28`");

@@ -40,8 +40,15 @@ pub struct ContainerSpec {
     pub secret_labels: NamedValues,
     /// False for a unit of 0.2.0 or older, which leaves the volumes of the image without names.
     names_image_volumes: bool,
-    /// The digest of all that, without the values of the secrets: other users of the node can read it.
+    /// The digest of the declaration. Other users of the node can read it, so the values of secrets are not part of it.
     pub digest: String,
+}
+
+/// An option of `podman run` and `docker create`, which is given once for each value.
+struct RunOption {
+    flag: &'static str,
+    quadlet_key: &'static str,
+    values: Vec<String>,
 }
 
 /// The default folder of Podman's named volumes.
@@ -54,7 +61,8 @@ pub fn find_companion_path(container: &str, ending: &str) -> String {
 }
 
 impl ContainerSpec {
-    /// The container in the form that 0.2.0 has written. [`ContainerSpec::to_safe_form`] completes it.
+    /// The container as suil 0.2.0 wrote it, with secrets in the unit. [`ContainerSpec::to_safe_form`] returns the current
+    /// form.
     pub fn new(name: &str, engine: ContainerEngine, options: ContainerOptions) -> ContainerSpec {
         let (name, secret_labels, digest) = (name.to_owned(), NamedValues::default(), String::new());
         let mut spec = ContainerSpec { name, engine, options, secret_labels, names_image_volumes: false, digest };
@@ -72,7 +80,8 @@ impl ContainerSpec {
         spec
     }
 
-    /// The digest has the volumes already. Without their mounts, it is the same in all versions of suil.
+    /// Hashes the text of the unit without its `RequiresMountsFor` lines, so that the digest is the same in all versions of
+    /// suil.
     fn update_digest(&mut self) {
         self.digest.clear();
         self.digest = digest::sha256(self.format_sections(UnitForm::Service, "").as_bytes()).chars().take(16).collect();
@@ -88,22 +97,18 @@ impl ContainerSpec {
 
     /// The text of the unit file or the quadlet.
     pub fn format_unit(&self, form: UnitForm) -> String {
-        // The generator of quadlets adds the folders itself, and the unit of Docker waits for its named volumes.
-        let folders = self.list_folders().filter(|_| form == UnitForm::Service);
+        // Podman's generator adds the folders of a quadlet itself, and Docker's own unit waits for its named volumes.
+        let mut paths = if form == UnitForm::Service { self.list_folders().collect() } else { Vec::new() };
         let has_named_volume = self.options.volumes.iter().any(|volume| !volume.starts_with('/'));
-        let paths =
-            folders.chain((has_named_volume && self.engine == ContainerEngine::Podman).then_some(PODMAN_VOLUMES));
-        let mounts: String = paths.map(|path| format!("RequiresMountsFor={}\n", quote_path(path))).collect();
+        paths.extend((has_named_volume && self.engine == ContainerEngine::Podman).then_some(PODMAN_VOLUMES));
+
+        let mounts: String = paths.iter().map(|path| format!("RequiresMountsFor={}\n", quote_path(path))).collect();
         self.format_sections(form, &mounts)
     }
 
     /// The paths of the node that the container mounts.
     pub fn list_folders(&self) -> impl Iterator<Item = &str> {
-        self.options
-            .volumes
-            .iter()
-            .filter_map(|volume| volume.split(':').next())
-            .filter(|source| source.starts_with('/'))
+        self.list_volumes().map(|(source, _)| source).filter(|source| source.starts_with('/'))
     }
 
     /// The source of each of `volumes`, with its path in the container.
@@ -120,12 +125,11 @@ impl ContainerSpec {
     /// `mounts`: more lines for the section `[Unit]`.
     fn format_sections(&self, form: UnitForm, mounts: &str) -> String {
         let (name, engine) = (&self.name, self.engine);
-        let after = if engine == ContainerEngine::Docker {
-            "network-online.target docker.service"
-        } else {
-            "network-online.target"
+        let after = match engine {
+            ContainerEngine::Docker => "network-online.target docker.service",
+            ContainerEngine::Podman => "network-online.target",
         };
-        // systemd does not give up on a container that ends at once.
+        // With `StartLimitIntervalSec=0`, systemd keeps restarting a container that exits at once.
         let head = format!(
             "# Written by suil for the container {name}.\n[Unit]\nDescription=Container {name}\nWants={after}\n\
              After={after}\nStartLimitIntervalSec=0\n"
@@ -150,18 +154,10 @@ impl ContainerSpec {
         let mut out =
             format!("\n[Container]\nImage={}\nContainerName={}\n", escape_command_text(&self.options.image), self.name);
         let mut add = |key: &str, value: String| out.push_str(&format!("{key}={value}\n"));
-        let ContainerOptions { ports, volumes, networks, .. } = &self.options;
-        for (key, items) in [("PublishPort", ports), ("Volume", volumes), ("Network", networks)] {
-            items.iter().for_each(|item| add(key, escape_command_text(item)));
-        }
-        for setting in self.options.environment.list_settings() {
-            add("Environment", quote_word(&setting));
-        }
-        if self.options.secrets.is_set() {
-            add("EnvironmentFile", find_companion_path(&self.name, "env"));
-        }
-        for label in self.list_labels() {
-            add("Label", quote_word(&label));
+        for RunOption { quadlet_key, values, .. } in self.list_run_options(&self.options.networks) {
+            // Only these two keys of a quadlet take quotes.
+            let quote = if ["Environment", "Label"].contains(&quadlet_key) { quote_word } else { escape_command_text };
+            values.iter().for_each(|value| add(quadlet_key, quote(value)));
         }
         let options = self.list_quoted_options();
         if !options.is_empty() {
@@ -175,10 +171,8 @@ impl ContainerSpec {
 
     /// The monitor of the container is the main process of the service, so the service ends with the container.
     fn format_podman_service(&self) -> String {
-        let mut words = vec![
-            "--cidfile=%t/%N.cid".to_owned(),
-            "--replace --rm --detach --cgroups=no-conmon --sdnotify=conmon".to_owned(),
-        ];
+        let lifecycle = "--replace --rm --detach --cgroups=no-conmon --sdnotify=conmon";
+        let mut words = vec!["--cidfile=%t/%N.cid".to_owned(), lifecycle.to_owned()];
         words.extend(self.list_arguments(&self.options.networks));
         format!(
             "Type=notify\nNotifyAccess=all\nEnvironment=PODMAN_SYSTEMD_UNIT=%n\nExecStartPre=/bin/rm -f %t/%N.cid\n\
@@ -188,10 +182,11 @@ impl ContainerSpec {
         )
     }
 
-    /// The service is attached to the container. A container that runs on while Docker restarts is kept.
+    /// The service attaches to the container. A container that kept running while Docker restarted is reused. `docker
+    /// create` takes only one network, so the others are connected afterwards.
     fn format_docker_service(&self) -> String {
         let name = &self.name;
-        let keeps = format!(
+        let create_unless_current = format!(
             "[ \"$(docker inspect -f '{{{{.State.Running}}}} {{{{index .Config.Labels \"suil.digest\"}}}}' {name} 2>/dev/null)\" = \
              'true {}' ] || {{ docker rm -f {name} >/dev/null 2>&1; docker create \"$@\"; }}",
             self.digest
@@ -204,7 +199,7 @@ impl ContainerSpec {
         format!(
             "ExecStartPre=/bin/sh -c {} sh{}\n{}ExecStart=/usr/bin/docker start --attach {name}\n\
              ExecStop=/usr/bin/docker stop {name}\n",
-            quote_word(&keeps),
+            quote_word(&create_unless_current),
             continue_lines(&words),
             others.iter().map(join).collect::<String>()
         )
@@ -213,22 +208,29 @@ impl ContainerSpec {
     /// The arguments of `run` and `create`, quoted for the unit.
     fn list_arguments(&self, networks: &[String]) -> Vec<String> {
         let mut words = vec![format!("--name={}", self.name)];
-        words.extend(self.options.ports.iter().map(|port| format!("--publish={port}")));
-        words.extend(self.options.volumes.iter().map(|volume| format!("--volume={volume}")));
-        words.extend(networks.iter().map(|network| format!("--network={network}")));
-        words.extend(self.options.environment.list_settings().map(|setting| format!("--env={setting}")));
-        words.extend(
-            self.options.secrets.is_set().then(|| format!("--env-file={}", find_companion_path(&self.name, "env"))),
-        );
-        words.extend(self.list_labels().iter().map(|label| format!("--label={label}")));
+        for RunOption { flag, values, .. } in self.list_run_options(networks) {
+            words.extend(values.iter().map(|value| format!("{flag}={value}")));
+        }
 
         let last_words = [&self.options.image].into_iter().chain(&self.options.command).map(|word| quote_word(word));
         words.iter().map(|word| quote_word(word)).chain(self.list_quoted_options()).chain(last_words).collect()
     }
 
-    fn list_labels(&self) -> Vec<String> {
-        let digest = (!self.digest.is_empty()).then(|| format!("suil.digest={}", self.digest));
-        self.options.labels.list_settings().chain(digest).collect()
+    /// The options that have both a flag and a key in a quadlet.
+    fn list_run_options(&self, networks: &[String]) -> [RunOption; 6] {
+        let ContainerOptions { ports, volumes, environment, secrets, labels, .. } = &self.options;
+        let secrets_path = secrets.is_set().then(|| find_companion_path(&self.name, "env"));
+        let digest_label = (!self.digest.is_empty()).then(|| format!("suil.digest={}", self.digest));
+
+        let option = |flag, quadlet_key, values| RunOption { flag, quadlet_key, values };
+        [
+            option("--publish", "PublishPort", ports.clone()),
+            option("--volume", "Volume", volumes.clone()),
+            option("--network", "Network", networks.to_vec()),
+            option("--env", "Environment", environment.list_settings().collect()),
+            option("--env-file", "EnvironmentFile", Vec::from_iter(secrets_path)),
+            option("--label", "Label", labels.list_settings().chain(digest_label).collect()),
+        ]
     }
 
     /// The options for which a quadlet has no key.

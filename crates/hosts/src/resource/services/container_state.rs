@@ -5,7 +5,7 @@ use super::container_spec::{ContainerSpec, UnitForm};
 use crate::resource::shared::*;
 use suil_base::core::shell;
 
-/// The answer of a node.
+/// What a node reports about a container.
 #[derive(Fields)]
 pub(super) struct ContainerState {
     #[field(flatten)]
@@ -13,7 +13,7 @@ pub(super) struct ContainerState {
     pub engine: ContainerEngine,
     /// The form in which systemd starts the containers of Podman there.
     form: UnitForm,
-    /// The forms of which the node has a file that suil wrote for this container, with spaces between them.
+    /// The forms in which suil has written a unit for this container, separated by spaces.
     files: String,
     state: String,
     /// The unit file of a package's service that has the container's name, and runs or is enabled. Otherwise empty.
@@ -47,7 +47,8 @@ impl ContainerState {
         self.files.split_whitespace().filter_map(UnitForm::from_word).collect()
     }
 
-    /// The state in the words of the program; `missing`, or `unreachable` if its daemon does not run.
+    /// The state as Podman or Docker names it. It is `missing` without a container, and `unreachable` if the daemon does
+    /// not run.
     pub fn state(&self) -> &str {
         if ["", "absent"].contains(&self.state.as_str()) { "missing" } else { &self.state }
     }
@@ -83,7 +84,8 @@ impl ContainerState {
         self.state = "missing".to_owned();
     }
 
-    /// True if another person has made the container. A unit file of suil says nothing: a killed run may have left it.
+    /// True if suil did not create the container. Only the label shows that, because an interrupted run may have left a
+    /// unit file.
     fn is_foreign(&self) -> bool {
         self.exists() && self.digest().is_empty()
     }
@@ -107,8 +109,12 @@ impl ContainerState {
             return Err(problem.help("give the container another name, or stop and disable that service first"));
         }
 
+        if !self.is_foreign() {
+            return Ok(());
+        }
         let lost = self.list_unnamed_volumes().find(|(_, path)| spec.find_volume_at(path).is_none());
-        let Some((volume, path)) = lost.filter(|_| self.is_foreign()) else { return Ok(()) };
+        let Some((volume, path)) = lost else { return Ok(()) };
+
         // Podman removes such a volume with the last container, also with one that names it. So the help is to copy it.
         let engine = self.engine.word();
         Err(container
@@ -117,7 +123,8 @@ impl ContainerState {
             .help(format!("copy the data with `{engine} cp`, and add its new folder for {path} to `volumes`")))
     }
 
-    /// Such a volume is new and empty for each new container, and Podman removes the old one.
+    /// The anonymous volumes, whose names are 64 hexadecimal digits. A new container gets empty ones, and Podman removes
+    /// the old ones.
     pub fn list_unnamed_volumes(&self) -> impl Iterator<Item = (&str, &str)> {
         self.list_volumes().filter(|(name, _)| name.len() == 64 && name.chars().all(|c| c.is_ascii_hexdigit()))
     }
@@ -139,7 +146,8 @@ impl ContainerState {
         changes
     }
 
-    /// Names the volumes of the image whose place an entry of `volumes` takes.
+    /// Returns a remark for each of the image's volumes that becomes unused, because `volumes` now mounts something else at
+    /// its path.
     pub fn describe_left_volumes(&self, spec: &ContainerSpec) -> Vec<(&'static str, String)> {
         let is_left = |(name, path): &(&str, &str)| {
             *name == name_image_volume(&spec.name, path)
@@ -149,7 +157,7 @@ impl ContainerState {
         left.map(|(name, path)| ("keeps", format!("the present data of {path} in the volume {name}, unused"))).collect()
     }
 
-    /// The change that keeps a container of another person under another name.
+    /// The change that stops and renames a container which suil did not create.
     pub fn set_aside(&self, name: &str) -> Option<ResourceChange> {
         let words = [self.engine.word(), name, &format!("{name}-before-suil")];
         let bring_back = UndoScript::new(format!("container_bring_back {}", shell::join(words)), ScriptTurn::Late);

@@ -1,5 +1,7 @@
-//! A service may crash for a while because a run has changed another node. That must neither outdate its node's plan nor count as drift:
-//! the health checks judge it.
+//! Hides crashes of services from the comparisons of facts during a run.
+//!
+//! A service may crash for a while because the run has changed another node. That must neither make its node's plan outdated nor be
+//! reported as drift, because the health checks decide about it.
 
 use super::service::{KIND, UnitState};
 use crate::resource::shared::{FactRequest, Facts};
@@ -11,8 +13,8 @@ pub fn keep_unit_states(facts_at_plan: &Facts, fresh_facts: &mut Facts) {
     }
 }
 
-/// For the check right before an apply: does the same only for a unit that has begun or ceased to crash, and that systemd or the plan starts
-/// again anyway.
+/// For the check right before an apply: gives a unit its state from the time of the plan if it has only begun or stopped
+/// crashing, and systemd or the plan starts it again anyway.
 pub fn overlook_crashes(facts_at_plan: &Facts, fresh_facts: &mut Facts, will_restart: impl Fn(&str) -> bool) {
     for (request, answer) in facts_at_plan.iter().filter(|(request, _)| request.kind == KIND.name) {
         let Some(unit) = request.args.first() else { continue };
@@ -21,7 +23,8 @@ pub fn overlook_crashes(facts_at_plan: &Facts, fresh_facts: &mut Facts, will_res
         };
 
         let will_run = will_restart(unit) || now.is_up() || now.active == "activating";
-        if (then.is_crashing() || now.is_crashing()) && will_run && then.has_same_setup(&now) {
+        let has_crashed = then.is_crashing() || now.is_crashing();
+        if has_crashed && will_run && then.has_same_setup(&now) {
             fresh_facts.insert(request.clone(), answer.clone());
         }
     }

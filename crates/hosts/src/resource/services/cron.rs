@@ -10,6 +10,7 @@ use crate::resource::files::file_access::DesiredAccess;
 use crate::resource::shared::facts::job_user::{Presence, check_job_user, list_crontab_users, request_account};
 use crate::resource::shared::path::{self, ContentDetail, PathState};
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 
 pub const KIND: ResourceKind = ResourceKind {
     name: "cron",
@@ -36,9 +37,6 @@ struct CronDaemonFact {
     fault: Option<String>,
 }
 
-/// The daemon on systems that call it `crond`.
-const CROND: &str = "/usr/sbin/crond";
-
 #[derive(Debug)]
 struct CronResource {
     file: FileResource,
@@ -52,8 +50,7 @@ struct CronResource {
 }
 
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
-    let plain = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '_';
-    if !from.name.chars().all(plain) {
+    if !regex_is_match!("^[A-Za-z0-9_-]+$", from.name) {
         return Err(from
             .problem("cron does not read a file of this name")
             .expected("expected letters, digits, `-` and `_`"));
@@ -63,10 +60,10 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let present = attributes.ensure.is_present();
     let ansible_place = AnsiblePlace::read(from, &attributes)?;
 
-    let written = if present && from.content.is_none() { Some(CronJob::read(from, &attributes)?) } else { None };
-    let mut job = written.clone();
+    let declared_job = if present && from.content.is_none() { Some(CronJob::read(from, &attributes)?) } else { None };
+    let mut job = declared_job.clone();
     // Ansible must find its own line again, so that line stays as it is.
-    let script = job.as_mut().filter(|_| ansible_place.is_none()).and_then(|job| job.move_to_script(from));
+    let script = if ansible_place.is_some() { None } else { job.as_mut().and_then(|job| job.move_to_script(from)) };
     let script_owner = job.as_ref().map_or("root", |job| &job.user);
     let script = PrivateFile::build(from, &find_script_path(from.name), script_owner, script)?;
 
@@ -87,9 +84,10 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         Some(job) => CrontabJob::new(&job.schedule, &job.user, &job.command, &job.list_settings()),
         None => Err("it has no files for several users: declare each job with `schedule` and `command`".to_owned()),
     });
-    let written_crontab = match (&written, &content) {
+    let declared_crontab = match (&declared_job, &content) {
         (Some(job), _) => job.format_crontab(),
         (_, Some(FileContent::Bytes(bytes))) => String::from_utf8_lossy(bytes).into_owned(),
+        // The text is not known here. The placeholder matches no job.
         (_, Some(_)) => "?".to_owned(),
         (_, None) => String::new(),
     };
@@ -103,10 +101,10 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         ..FileResource::new("cron", from.common(from.name)?, format!("/etc/cron.d/{}", from.name), access)
     };
 
-    let users = list_crontab_users(&written_crontab);
+    let users = list_crontab_users(&declared_crontab);
     let wanted_jobs = WantedJobs {
         name: from.name.to_owned(),
-        content: written_crontab,
+        content: declared_crontab,
         has_script: script.find_wanted().is_some(),
         absent_user: (!present).then_some(attributes.user),
         place: ansible_place,
@@ -114,7 +112,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(CronResource { file, script, wanted_jobs, users, crontab_job }))
 }
 
-/// The place does not count, so a job that gains or loses `ansible_name` has not left the data.
+/// Ignores Ansible's name and file in `entry`, so that adding or removing `ansible_name` does not make it another job.
 fn find_footprint(entry: &str) -> Footprint {
     let name = AnsiblePlace::parse_entry(entry).map_or(entry, |(name, _)| name);
     let mut footprint = Footprint::of_path(&format!("/etc/cron.d/{name}"));
@@ -140,6 +138,10 @@ impl Resource for CronResource {
         wanted
     }
 
+    fn wanted_path(&self) -> WantedPath {
+        self.file.wanted_path()
+    }
+
     fn texts(&self) -> Vec<(String, String)> {
         self.script.find_wanted().into_iter().flat_map(|script| script.texts()).chain(self.file.texts()).collect()
     }
@@ -150,7 +152,7 @@ impl Resource for CronResource {
     }
 
     fn find_public_secret(&self, _facts: &Facts) -> Option<PublicSecret> {
-        let is_in_open_file = self.wanted_jobs.place.as_ref().is_some_and(AnsiblePlace::has_file)
+        let is_in_open_file = self.wanted_jobs.place.as_ref().is_some_and(|place| place.file.is_some())
             && self.declaration().secrets.has("command");
 
         is_in_open_file.then(|| PublicSecret {
@@ -168,14 +170,14 @@ impl Resource for CronResource {
 
     fn requests(&self) -> Vec<FactRequest> {
         let mut requests = [self.script.requests(), self.file.requests()].concat();
-        requests.extend([request_daemon(), request_crontab_job(self.name()), request_ansible_jobs()]);
+        requests.extend([request_crond_path(), request_crontab_job(self.name()), request_ansible_jobs()]);
         requests.extend(self.request_verification());
         requests.extend(self.users.iter().map(|user| request_account(user)));
         requests
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        // This package replaces the daemon.
+        // The package cronie replaces the daemon of BusyBox.
         let cronie = Effect::Package("cronie".to_owned());
         let uses_busybox = has_busybox_daemon(facts) && !effects.has(&cronie) && !effects.coming.contains(&cronie);
         if self.file.present && !uses_busybox {
@@ -185,7 +187,10 @@ impl Resource for CronResource {
 
         let changes = match &self.crontab_job {
             _ if !uses_busybox => self.file.compare(facts, effects, force)?,
-            Some(Err(why)) => return Err(self.build_busybox_problem(why)),
+            Some(Err(why)) => {
+                let problem = self.problem(&format!("the node has the cron of BusyBox, and {why}"));
+                return Err(problem.help("install the package `cronie` before the job, and start its service"));
+            }
             Some(Ok(job)) => compare_crontab_job(self, Some(job), facts)?,
             None => compare_crontab_job(self, None, facts)?,
         };
@@ -194,10 +199,11 @@ impl Resource for CronResource {
     }
 
     fn request_verification(&self) -> Option<FactRequest> {
-        self.file.present.then(request_any_daemon)
+        self.file.present.then(request_daemon)
     }
 
-    /// The daemon may be off on purpose, and its start would also run the jobs of others. So suil does not start it.
+    /// Reports a daemon that does not run. suil does not start it, because it may be off on purpose, and would also run
+    /// jobs that suil does not manage.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let fact: CronDaemonFact = facts.read(&self.request_verification()?).ok()?;
         let fault = fact.fault.filter(|fault| !fault.is_empty())?;
@@ -228,10 +234,10 @@ impl CronResource {
     /// Refuses the job if the node has no daemon, and this plan cannot bring one.
     fn check_daemon(&self, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
         let is_missing =
-            facts.read(&request_any_daemon()).is_ok_and(|fact: CronDaemonFact| fact.daemon == Presence::Missing);
-        let comes = effects.any_package()
+            facts.read(&request_daemon()).is_ok_and(|fact: CronDaemonFact| fact.daemon == Presence::Missing);
+        let may_be_installed = effects.any_package()
             || effects.coming.iter().any(|coming| matches!(coming, Effect::Package(name) if name.contains("cron")));
-        if !is_missing || comes {
+        if !is_missing || may_be_installed {
             return Ok(());
         }
 
@@ -239,23 +245,18 @@ impl CronResource {
         let help = format!("install one, for example with `packages.install: [{package}]`, or declare a timer instead");
         Err(self.problem("the node has no cron daemon, so the job would never run").help(help))
     }
-
-    fn build_busybox_problem(&self, why: &str) -> Problem {
-        self.problem(&format!("the node has the cron of BusyBox, and {why}"))
-            .help("install the package `cronie` before the job, and start its service")
-    }
 }
 
 /// Asks whether a program on the node reads /etc/cron.d, and whether it is switched on.
-fn request_any_daemon() -> FactRequest {
+fn request_daemon() -> FactRequest {
     FactRequest::typed::<CronDaemonFact>("cron_daemon", ["-"])
 }
 
-fn request_daemon() -> FactRequest {
-    path::request_path(CROND, ContentDetail::Nothing)
+fn request_crond_path() -> FactRequest {
+    path::request_path("/usr/sbin/crond", ContentDetail::Nothing)
 }
 
 fn has_busybox_daemon(facts: &Facts) -> bool {
-    let found = facts.read::<PathState>(&request_daemon()).ok();
+    let found = facts.read::<PathState>(&request_crond_path()).ok();
     found.and_then(|found| found.real).is_some_and(|real| real.ends_with("/busybox"))
 }

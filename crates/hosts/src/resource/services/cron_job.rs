@@ -75,10 +75,8 @@ impl CronJob {
         check_schedule(&schedule)
             .map_err(|expected| from.attribute_problem("schedule", &format!("is `{schedule}`")).expected(expected))?;
 
-        let command = attributes
-            .command
-            .clone()
-            .ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
+        let command = attributes.command.clone();
+        let command = command.ok_or_else(|| missing("command").expected("expected a shell command on one line"))?;
 
         // cron would take the first word as the user, and run the others.
         let user = attributes.user.clone();
@@ -93,8 +91,8 @@ impl CronJob {
         Ok(CronJob { schedule, user, command, variables: variables.collect::<Result<_, _>>()? })
     }
 
-    /// Returns the text of a script for the job, and makes the job run it, if the job has a secret or cron would not run it as it is
-    /// written. All users can read the command that cron starts.
+    /// Moves the command to a private script if the job has a secret, or if cron would not run it as written. Returns the
+    /// text of the script. All users can read the command that cron starts.
     pub fn move_to_script(&mut self, from: &ResourceAttributes<'_>) -> Option<String> {
         let is_moved = |variable: &mut CronVariable| {
             let name = variable.name.trim();
@@ -103,11 +101,8 @@ impl CronJob {
             let ends_in_space = variable.value.ends_with([' ', '\t']) && !variable.name.ends_with(' ');
             (variable.is_secret || ends_in_space) && is_of_shell && !SETTINGS_OF_CRON.contains(&name)
         };
-        let exports: String = self
-            .variables
-            .extract_if(.., is_moved)
-            .map(|variable| format_export(&variable.name, &variable.quoted) + "\n")
-            .collect();
+        let moved = self.variables.extract_if(.., is_moved);
+        let exports: String = moved.map(|variable| format_export(&variable.name, &variable.quoted) + "\n").collect();
         if exports.is_empty() && !from.secrets.has("command") && self.fits_crontab() {
             return None;
         }
@@ -128,7 +123,8 @@ impl CronJob {
     }
 
     pub fn format_crontab(&self) -> String {
-        let variables: String = self.variables.iter().map(|one| format!("{}={}\n", one.name, one.quoted)).collect();
+        let format_line = |variable: &CronVariable| format!("{}={}\n", variable.name, variable.quoted);
+        let variables: String = self.variables.iter().map(format_line).collect();
         format!("{variables}{} {} {}\n", self.schedule.trim(), self.user, shell::escape_for_cron(&self.command))
     }
 }
@@ -191,7 +187,7 @@ fn check_crontab_line(line: &str) -> Result<(), String> {
     check_schedule(&words.get(..schedule_words).unwrap_or(&words).join(" "))?;
 
     let command = words.iter().fold(job, |rest, word| rest.strip_prefix(word).unwrap_or(rest).trim_start());
-    if command.contains("+%") || command.contains("+'%") || command.contains("+\"%") {
+    if ["+%", "+'%", "+\"%"].iter().any(|date_format| command.contains(date_format)) {
         return Err(r"expected `\%` for each `%`, as in `date +\%F`: cron ends a command at a `%`".to_owned());
     }
     match command.len() {
@@ -201,20 +197,20 @@ fn check_crontab_line(line: &str) -> Result<(), String> {
     }
 }
 
-/// cron ignores an empty value, and the whole file if a value goes on after its closing quote. A value that is in quotes as a
-/// whole stays as it is. In `NAME = value`, the space belongs to the sign.
+/// Returns a value in the form that cron reads correctly; `None` if it needs quotes but contains both kinds.
+///
+/// cron ignores an empty value, trims a bare one, and ignores the whole file if a value goes on after its closing quote.
+/// `has_spaced_sign` is true for `NAME = value`, where the space is not part of the value.
 fn quote_variable(value: &str, has_spaced_sign: bool) -> Option<String> {
-    let Some(quote) = value.trim().chars().next().filter(|first| matches!(first, '"' | '\'')) else {
-        let is_trimmed_by_cron = value.is_empty() || value.trim() != value && !has_spaced_sign;
-        let quote = if value.contains('"') { '\'' } else { '"' };
-        return match is_trimmed_by_cron {
-            true => (!value.contains(quote)).then(|| format!("{quote}{value}{quote}")),
-            false => Some(value.to_owned()),
-        };
+    let trimmed = value.trim();
+    let needs_quotes = match trimmed.chars().next() {
+        Some(quote @ ('"' | '\'')) => value.matches(quote).count() != 2 || !trimmed.ends_with(quote),
+        _ => value.is_empty() || (trimmed != value && !has_spaced_sign),
     };
-    let other = if quote == '"' { '\'' } else { '"' };
-    match value.matches(quote).count() == 2 && value.trim_end().ends_with(quote) {
-        true => Some(value.to_owned()),
-        false => (!value.contains(other)).then(|| format!("{other}{value}{other}")),
+    if !needs_quotes {
+        return Some(value.to_owned());
     }
+
+    let quote = ['"', '\''].into_iter().find(|quote| !value.contains(*quote))?;
+    Some(format!("{quote}{value}{quote}"))
 }

@@ -20,8 +20,7 @@ pub fn check_schedule(schedule: &str) -> Result<(), String> {
     if let [word] = fields.as_slice()
         && word.starts_with('@')
     {
-        let known = WORDS.contains(word);
-        return if known { Ok(()) } else { Err(format!("expected one of {}", WORDS.join(", "))) };
+        return if WORDS.contains(word) { Ok(()) } else { Err(format!("expected one of {}", WORDS.join(", "))) };
     }
     if fields.len() != FIELDS.len() || schedule.starts_with('@') {
         return Err("expected five fields such as `30 3 * * *`, or a word such as `@daily`".to_owned());
@@ -36,16 +35,14 @@ pub fn check_schedule(schedule: &str) -> Result<(), String> {
 
 /// `*`, `5`, `1-5`, `0~30` or a name, each of them with or without `/2`.
 fn is_range(part: &str, least: u32, greatest: u32, words: &[&str]) -> bool {
-    let (range, step) = part.split_once('/').map_or((part, None), |(range, step)| (range, Some(step)));
-    if step.is_some_and(|step| !step.parse::<u32>().is_ok_and(|step| step > 0)) {
+    let (range, step) = part.split_once('/').unwrap_or((part, "1"));
+    if !step.parse::<u32>().is_ok_and(|step| step > 0) {
         return false;
     }
+
     let number = |text: &str| {
-        let word = words.iter().position(|word| word.eq_ignore_ascii_case(text));
-        // The first month has the number 1, the first day of the week 0.
-        let number =
-            word.and_then(|at| u32::try_from(at).ok()).map_or_else(|| text.parse().ok(), |at| Some(at + least));
-        number.filter(|number| (least..=greatest).contains(number))
+        let named = (least..).zip(words).find(|(_, word)| word.eq_ignore_ascii_case(text)).map(|(number, _)| number);
+        named.or(text.parse().ok()).filter(|number| (least..=greatest).contains(number))
     };
     match range.split_once(['-', '~']) {
         // If an end is missing, cronie uses the limit of the field.

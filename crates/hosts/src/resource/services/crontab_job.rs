@@ -56,9 +56,8 @@ fn translate_schedule(schedule: &str) -> Result<String, String> {
         return Err("it has no random times such as `0~30`".to_owned());
     }
     let mut fields: Vec<String> = fields.split_whitespace().map(str::to_owned).collect();
-    if let Some(day) = fields.get_mut(4) {
-        let parts: Result<Vec<String>, String> = day.split(',').map(translate_sunday).collect();
-        *day = parts?.join(",");
+    if let [_, _, _, _, weekdays] = fields.as_mut_slice() {
+        *weekdays = weekdays.split(',').map(translate_sunday).collect::<Result<Vec<_>, _>>()?.join(",");
     }
     Ok(fields.join(" "))
 }
@@ -78,10 +77,7 @@ pub(crate) fn request_crontab_job(name: &str) -> FactRequest {
     FactRequest::typed::<CrontabFact>("crontab_job", [name])
 }
 
-/// Compares the job with the files of all users. `job`: `None` if there should be none.
-///
-/// # Errors
-/// The node could not say which jobs it has.
+/// Compares the job with the crontabs of all users. `job` is `None` if it should be absent.
 pub(crate) fn compare_crontab_job(
     resource: &dyn Resource,
     job: Option<&CrontabJob>,
@@ -95,24 +91,22 @@ pub(crate) fn compare_crontab_job(
         return Ok(Vec::new());
     }
 
-    let verb = match (&found, &wanted) {
-        (None, _) => OperationVerb::Create,
-        (_, None) => OperationVerb::Remove,
-        _ => OperationVerb::Change,
-    };
-    let (title, action) = match job {
+    let (verb, title, action) = match job {
         Some(job) => {
-            let script = format!("crontab_set {name} {} \"$1\"\n", shell::quote(&job.user));
-            let action =
-                OperationAction::script(script).with_upload(FileContent::Bytes(job.line.as_bytes().into()), None);
-            (format!("write the cron job {name} of {}", job.user), action)
+            let verb = if found.is_some() { OperationVerb::Change } else { OperationVerb::Create };
+            let script = OperationAction::script(format!("crontab_set {name} {} \"$1\"\n", shell::quote(&job.user)));
+            let action = script.with_upload(FileContent::Bytes(job.line.as_bytes().into()), None);
+            (verb, format!("write the cron job {name} of {}", job.user), action)
         }
-        None => (format!("remove the cron job {name}"), OperationAction::script(format!("crontab_set {name}\n"))),
+        None => {
+            let action = OperationAction::script(format!("crontab_set {name}\n"));
+            (OperationVerb::Remove, format!("remove the cron job {name}"), action)
+        }
     };
 
     let [before, after] = [found, wanted].map(|lines| lines.map(|lines| lines.replace('\t', ": ")));
     let diff = ResourceDiff::of("crontab", before.as_deref(), after.as_deref());
-    // The node finds the crontabs, and saves them.
+    // The script saves the crontabs for an undo itself.
     Ok(vec![ResourceChange { verb, title, diff, action, undo: Undo::needless(), ..ResourceChange::default() }])
 }
 

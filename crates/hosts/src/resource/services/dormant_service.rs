@@ -1,5 +1,7 @@
-//! A service of a package that only the package tool keeps on the node. A prune turns it off, and it returns when the data needs its
-//! package again. The package's own scripts do neither, because the package stays installed.
+//! Turns off the service of a package that is no longer needed, but that the package tool keeps installed. Such a service is *dormant*.
+//!
+//! `--prune` stops and disables it, and suil turns it on again when its package is needed again. The package's own scripts do neither,
+//! because the package is never removed.
 
 use super::service::{self, ServiceStates, UnitState};
 use crate::impl_declared;
@@ -9,7 +11,7 @@ use crate::resource::shared::*;
 const ENTRY_KIND: &str = "dormant";
 const WAS_ENABLED: &str = "enabled";
 
-/// The entry of the node's list for a unit that a prune has turned off.
+/// A unit that `--prune` has turned off. The node lists it among the things that suil manages, as `UNIT PACKAGE STATE`.
 #[derive(Clone, Debug)]
 pub struct DormantUnit {
     pub unit: String,
@@ -34,41 +36,42 @@ impl DormantUnit {
 
     /// The resource that turns it on again.
     pub fn build_return(&self) -> Arc<dyn Resource> {
-        build(&self.unit, Turn::On(self.clone()))
+        build(&self.unit, Switch::On(self.clone()))
     }
 }
 
 #[derive(Debug)]
-enum Turn {
-    /// Has the package, unless the unit returns by itself along with another one.
+enum Switch {
+    /// The package to record for the unit. `None` if the unit starts by itself along with another unit, and needs no
+    /// record.
     Off(Option<String>),
     On(DormantUnit),
 }
 
 #[derive(Debug)]
-struct DormantService {
+pub(super) struct DormantService {
     common: CommonAttributes,
     unit: String,
-    turn: Turn,
+    switch: Switch,
 }
 
 /// The resource that stops and disables the unit. With a `package`, the node remembers that.
 pub fn build_turning_off(unit: &str, package: Option<&str>) -> Arc<dyn Resource> {
-    build(unit, Turn::Off(package.map(str::to_owned)))
+    build(unit, Switch::Off(package.map(str::to_owned)))
 }
 
-fn build(unit: &str, turn: Turn) -> Arc<dyn Resource> {
+fn build(unit: &str, switch: Switch) -> Arc<dyn Resource> {
     let common = CommonAttributes::without_declaration(service::KIND.name, service::to_service_id(unit).name());
-    Arc::new(DormantService { common, unit: unit.to_owned(), turn })
+    Arc::new(DormantService { common, unit: unit.to_owned(), switch })
 }
 
 impl DormantService {
     /// Returns `None` if there is no such unit to turn on or off.
     fn to_service(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
         let found = UnitState::read(facts, &self.unit).ok().filter(UnitState::is_loaded)?;
-        let (is_on, changes_link) = match &self.turn {
-            Turn::Off(_) => (false, found.has_boot_link()),
-            Turn::On(dormant) => (true, dormant.was_enabled),
+        let (is_on, changes_link) = match &self.switch {
+            Switch::Off(_) => (false, found.has_boot_link()),
+            Switch::On(dormant) => (true, dormant.was_enabled),
         };
 
         let states = ServiceStates { running: Some(is_on), enabled: changes_link.then_some(is_on), masked: None };
@@ -78,16 +81,22 @@ impl DormantService {
 
 impl_declared!(DormantService, service::KIND.name);
 
+impl DormantService {
+    pub(super) fn turns_on(&self) -> bool {
+        matches!(self.switch, Switch::On(_))
+    }
+}
+
 impl Resource for DormantService {
     fn requests(&self) -> Vec<FactRequest> {
         vec![service::request_unit(&self.unit)]
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("running", PlainValue::Bool(matches!(self.turn, Turn::On(_))))])
+        PlainValue::from_iter([("running", PlainValue::Bool(self.turns_on()))])
     }
 
-    /// The data does not declare it, so the node's list gets no entry for the service itself.
+    /// The service is not declared, so the node must not list it as managed by suil.
     fn is_wanted(&self) -> bool {
         false
     }
@@ -99,14 +108,14 @@ impl Resource for DormantService {
 
         change.creates = false;
         change.made_parts.clear();
-        match &self.turn {
-            Turn::Off(None) => {}
-            Turn::Off(Some(package)) => {
+        match &self.switch {
+            Switch::Off(None) => {}
+            Switch::Off(Some(package)) => {
                 let was_enabled = change.action.has_service_step(&[ServiceStep::Disable]);
                 let dormant = DormantUnit { unit: self.unit.clone(), package: package.clone(), was_enabled };
                 change.made_parts.push(dormant.to_entry());
             }
-            Turn::On(dormant) => {
+            Switch::On(dormant) => {
                 change.removed_parts.push(dormant.to_entry());
                 change.remarks.push(("because", format!("the data needs {} again", dormant.package)));
             }

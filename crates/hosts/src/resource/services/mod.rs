@@ -24,3 +24,4 @@ pub(crate) mod unit;
 pub(crate) mod unit_change;
 mod unit_state;
 mod unit_text;
+pub mod wanted_states;

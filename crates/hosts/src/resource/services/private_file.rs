@@ -1,4 +1,4 @@
-//! The file in which a timer, a cron job or a container has its secrets.
+//! A file with the secrets of a timer, a cron job or a container, which only its owner can read.
 
 use super::unit::stage_on_node;
 use crate::resource::shared::*;
@@ -21,6 +21,7 @@ impl PrivateFile {
         build_resource("file", path, &values, None, from.place).map(PrivateFile)
     }
 
+    /// The `file` resource, unless it should be absent.
     pub fn find_wanted(&self) -> Option<&Arc<dyn Resource>> {
         self.0.is_wanted().then_some(&self.0)
     }
@@ -49,14 +50,15 @@ impl PrivateFile {
 
         let mut changes = self.0.compare(facts, &effects, force)?;
         for change in &mut changes {
-            change.action = stage_on_node(std::mem::take(&mut change.action));
+            stage_on_node(&mut change.action);
             change.brings.clear();
         }
         Ok(changes)
     }
 
-    /// The file exists for as long as its reader names it.
-    pub fn order_changes(&self, own: Vec<ResourceChange>, of_reader: Vec<ResourceChange>) -> Vec<ResourceChange> {
-        if self.0.is_wanted() { [own, of_reader].concat() } else { [of_reader, own].concat() }
+    /// Orders the changes so that the file is written before the unit or crontab that reads it, and removed after that
+    /// reader has changed.
+    pub fn order_changes(&self, of_file: Vec<ResourceChange>, of_reader: Vec<ResourceChange>) -> Vec<ResourceChange> {
+        if self.0.is_wanted() { [of_file, of_reader].concat() } else { [of_reader, of_file].concat() }
     }
 }

@@ -5,12 +5,12 @@ use super::service_attributes::ServiceAttributes;
 use super::service_settings::ServiceSettings;
 use super::service_steps::ServiceSteps;
 use super::unit;
-use super::unit_state::read_mtime;
 use crate::impl_declared;
 use crate::resource::fetch::{archive, checkout};
 use crate::resource::files::directory;
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::*;
+use lazy_regex::regex_is_match;
 use suil_base::core::shell;
 
 pub use super::service_attributes::ServiceStates;
@@ -38,11 +38,13 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-const MASK_ENTRY: &str = "mask";
-/// The kind of the list's entry for a unit that suil has enabled.
+/// A node lists what suil manages on it. Such an entry has this kind for a unit that suil has enabled.
 pub const BOOT_ENTRY: &str = "enabled";
-/// The same for a unit that started at boot but did not run when suil first met it. It may not work without suil's settings.
+/// The kind of the entry for a unit that was enabled, but did not run until suil started it. It may not work without the
+/// settings from suil.
 pub const REVIVAL_ENTRY: &str = "revived";
+/// The kind of the entry for a unit that suil has masked.
+const MASK_ENTRY: &str = "mask";
 
 #[derive(Debug)]
 pub struct ServiceResource {
@@ -50,8 +52,8 @@ pub struct ServiceResource {
     /// The name with its suffix.
     unit: String,
     attributes: ServiceAttributes,
-    /// True if the data gives only its name. Then it is enabled only if it can be.
-    is_bare: bool,
+    /// True for a *bare* declaration, which has only a name. The service then runs, and is enabled if its unit allows that.
+    pub(super) is_bare: bool,
 }
 
 /// The name that other distributions have for a service.
@@ -82,7 +84,7 @@ pub fn is_left_stopped(resource: &dyn Resource, facts: &Facts) -> bool {
         && UnitState::read(facts, unit).is_ok_and(|found| found.is_loaded() && !found.is_up())
 }
 
-/// The meaning of a bare declaration, if no other one says whether the service runs.
+/// Builds the running and enabled service that a bare declaration stands for, if no other declaration says whether it runs.
 pub fn start_bare_service(bare: &dyn Resource) -> BuiltResource {
     let service =
         read_service(&ResourceAttributes::new(KIND.name, bare.name(), &build_bare_attributes(), bare.place()))?;
@@ -102,10 +104,9 @@ fn read_service(from: &ResourceAttributes<'_>) -> Result<ServiceResource, Proble
     let unit = read_unit_name(from)?;
     if is_template(&unit) {
         let (name, _) = unit.split_once('@').unwrap_or((&unit, ""));
-        return Err(from.problem("this is a template, which has no state of its own").expected(format!(
-            "expected an instance, such as `{name}@{}`",
-            if name == "getty" { "tty1" } else { "1" }
-        )));
+        let instance = if name == "getty" { "tty1" } else { "1" };
+        let expected = format!("expected an instance, such as `{name}@{instance}`");
+        return Err(from.problem("this is a template, which has no state of its own").expected(expected));
     }
 
     // A service comes after the resources that trigger it, so that it starts with the new files.
@@ -142,14 +143,13 @@ pub fn to_mask_entry(unit: &str) -> ResourceId {
 }
 
 pub fn list_masked_units(list: &node_memory::ManagedList) -> impl Iterator<Item = &str> {
-    list.iter().filter(|(id, _)| id.kind() == MASK_ENTRY).map(|(id, _)| id.name())
+    list.list_kind(MASK_ENTRY).map(ResourceId::name)
 }
 
 /// True if the resource says whether this unit is masked.
 pub fn decides_mask(resource: &dyn Resource, unit: &str) -> bool {
-    resource
-        .downcast::<ServiceResource>()
-        .is_some_and(|service| service.unit == unit && service.states().masked.is_some())
+    let service = resource.downcast::<ServiceResource>();
+    service.is_some_and(|service| service.unit == unit && service.states().masked.is_some())
 }
 
 /// True for a unit that suil may need to log in.
@@ -167,8 +167,7 @@ pub fn add_suffix(name: &str) -> String {
 
 /// The name of a unit; `.service` is added if it has no suffix.
 pub fn read_unit_name(from: &ResourceAttributes<'_>) -> Result<String, Problem> {
-    let good = |c: char| c.is_ascii_alphanumeric() || ":-_.\\@".contains(c);
-    if from.name.starts_with('-') || !from.name.chars().all(good) {
+    if !regex_is_match!(r"^[A-Za-z0-9:_.\\@][A-Za-z0-9:_.\\@-]*$", from.name) {
         return Err(from.problem("this is not a valid unit name").expected("expected letters, digits and `:-_.\\@`"));
     }
     Ok(add_suffix(from.name))
@@ -205,7 +204,8 @@ impl Resource for ServiceResource {
     }
 
     fn requests(&self) -> Vec<FactRequest> {
-        let files = self.triggers().into_iter().filter_map(|trigger| find_watched_file(&trigger.on));
+        // The age of a trigger's file shows whether the service has missed a change.
+        let files = self.triggers().into_iter().filter_map(|trigger| trigger.on.only_path());
         let mut requests = vec![request_unit(&self.unit)];
         requests.extend(files.map(|path| request_mtime(&path)));
         if self.states().running == Some(true) {
@@ -242,26 +242,26 @@ impl Resource for ServiceResource {
 
         let states = self.choose_states(&found, effects);
         self.check_unit(&found, states, effects)?;
-        let is_declared = |socket: &String| effects.declared.iter().any(|one| one.name() == socket);
+
+        // A service that its socket starts is enabled already, unless the socket is declared too.
+        let is_declared = |socket: &String| effects.declared.iter().any(|declared| declared.name() == socket);
         if self.states().enabled == Some(true) && found.socket.as_ref().is_some_and(|socket| !is_declared(socket)) {
             found.enabled = "enabled".to_owned();
         }
 
         let mut changes = Vec::new();
-        if found.need_reload || self.unit_changes(effects) {
-            changes.push(self.change(
-                &[ServiceStep::ReloadUnits],
-                OperationVerb::Run,
-                "reload systemd's unit files for",
-            ));
+        if found.need_reload || self.changes_unit_file(effects) {
+            let title = "reload systemd's unit files for";
+            changes.push(self.change(&[ServiceStep::ReloadUnits], OperationVerb::Run, title));
         }
 
-        let steps = ServiceSteps::plan(states, &found, self.start_verb());
-        if steps.verbs.is_empty() {
+        let steps = ServiceSteps::plan(states, &found, self.start_step());
+        if steps.list.is_empty() {
             return Ok(changes);
         }
 
-        // `--prune` stops and disables it, so another person must have done neither.
+        // `--prune` stops and disables a service that suil has created, so this is only claimed if it was neither running
+        // nor enabled.
         let creates = steps.turns_on && !found.is_up() && !found.can_be_disabled();
         let mut change = ResourceChange { creates, ..self.change_states(steps, OperationVerb::Change) };
         self.note_boot_link(&mut change);
@@ -297,12 +297,13 @@ impl TriggerRules for ServiceResource {
 
         let found = UnitState::read(facts, &self.unit).unwrap_or_default();
         // The change may be the repair of a service that has failed.
-        let must_run = self.states().running == Some(true) || found.active == "failed" && !found.is_oneshot();
-        if self.states().running == Some(false) || !found.is_up() && !must_run {
+        let has_failed = found.active == "failed";
+        let must_run = self.states().running == Some(true) || (has_failed && !found.is_oneshot());
+        if self.states().running == Some(false) || !(found.is_up() || must_run) {
             return None;
         }
 
-        let what = if found.active == "failed" { TriggerAction::Restart } else { what };
+        let what = if has_failed { TriggerAction::Restart } else { what };
         Some(self.react(what, must_run))
     }
 
@@ -340,7 +341,7 @@ impl TriggerRules for ServiceResource {
             let is_folder = FOLDER_KINDS.contains(&on.kind()) && !on.name().ends_with("/*");
             if !is_folder
                 && pending.as_ref().is_none_or(|(other, _)| action > *other)
-                && let Some(path) = find_watched_file(&on)
+                && let Some(path) = on.only_path()
                 && found.has_missed(action, &path, facts)
             {
                 let age = if action == TriggerAction::Reload { "was last loaded" } else { "has run since" };
@@ -351,16 +352,18 @@ impl TriggerRules for ServiceResource {
     }
 
     fn changed_unit_file(&self, facts: &Facts) -> Option<(String, String)> {
-        let found = UnitState::read(facts, &self.unit).ok().filter(|found| found.is_up() && !found.is_masked())?;
-        let since = found.find_start_time().filter(|_| self.states().running == Some(true))?;
-        let path =
-            self.unit_files().into_iter().find(|path| read_mtime(facts, path).is_some_and(|at| at.is_after(since)))?;
+        let found = UnitState::read(facts, &self.unit).ok()?;
+        if !found.is_up() || found.is_masked() || self.states().running != Some(true) {
+            return None;
+        }
+
+        let path = self.unit_files().into_iter().find(|path| found.has_missed(TriggerAction::Restart, path, facts))?;
         let why = format!("{} has run since before {path} was changed", self.name());
         Some((path, why))
     }
 }
 
-/// For a service that runs: the way to read its settings.
+/// Returns how to read the settings of a service, if the service is running.
 pub fn find_running_settings<'a>(resource: &'a dyn Resource, facts: &Facts) -> Option<&'a ServiceSettings> {
     let service = resource.downcast::<ServiceResource>()?;
     UnitState::read(facts, &service.unit).is_ok_and(|found| found.is_up()).then_some(&service.attributes.settings)
@@ -390,8 +393,8 @@ impl ServiceResource {
         Ok(())
     }
 
-    /// A package may have started it with the package's own files, before those of this plan existed.
-    fn start_verb(&self) -> ServiceStep {
+    /// A service with triggers is started anew, because its package may have started it before this plan wrote its files.
+    fn start_step(&self) -> ServiceStep {
         if self.triggers().is_empty() { ServiceStep::Start } else { ServiceStep::StartAnew }
     }
 
@@ -413,23 +416,24 @@ impl ServiceResource {
 
         // A service from a package of this plan may start by itself.
         let has_state = running.is_some() || enabled.is_some();
-        if !(is_masked || may_come && has_state) {
+        let needs_change = is_masked || (may_come && has_state);
+        if !needs_change {
             return Ok(Vec::new());
         }
 
         let expected = UnitState::after_install(may_come && running == Some(false), may_come && enabled == Some(false));
-        let steps = ServiceSteps::plan(self.choose_states(&expected, effects), &expected, self.start_verb());
+        let steps = ServiceSteps::plan(self.choose_states(&expected, effects), &expected, self.start_step());
         let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
 
         // A package starts its services by itself, but not the instances that the user has named.
         let is_named_instance = self.unit.contains('@') && !self.place().is_some_and(is_stock_place);
-        let is_own = is_named_instance || effects.declared_paths.contains(&self.find_unit_path());
+        let is_started_by_suil = is_named_instance || effects.declared_paths.contains(&self.find_unit_path());
         let mut change = ResourceChange {
             judged_then: (!is_masked).then(|| ChangeNote::Precondition(format!("known only after {after}"))),
-            creates: steps.turns_on && is_own,
+            creates: steps.turns_on && is_started_by_suil,
             ..self.change_states(steps, OperationVerb::Create)
         };
-        if is_own {
+        if is_started_by_suil {
             self.note_boot_link(&mut change);
         }
         Ok(vec![change])
@@ -440,6 +444,7 @@ impl ServiceResource {
         unit::find_unit_path(find_template(&self.unit).as_ref().unwrap_or(&self.unit))
     }
 
+    /// Makes the node remember that suil has enabled the unit, or forget it.
     fn note_boot_link(&self, change: &mut ResourceChange) {
         let entry = ResourceId::new(BOOT_ENTRY, &self.unit);
         if change.action.has_service_step(&[ServiceStep::Enable]) {
@@ -449,23 +454,19 @@ impl ServiceResource {
         }
     }
 
+    /// The declared states, except that a bare service is not enabled if its unit will have no [Install] section.
     fn choose_states(&self, found: &UnitState, effects: &PlannedEffects) -> ServiceStates {
-        let mut states = self.states();
-        if self.is_bare && !self.has_install(found, effects) {
-            states.enabled = None;
+        if !self.is_bare {
+            return self.states();
         }
-        states
-    }
 
-    /// True unless the unit, as this plan leaves it, is known to have no [Install] section.
-    fn has_install(&self, found: &UnitState, effects: &PlannedEffects) -> bool {
         let path = self.find_unit_path();
         let mut texts = effects.settled.iter().flat_map(|resource| resource.texts());
-
-        match texts.find(|(written, _)| *written == path) {
+        let has_install = match texts.find(|(written, _)| *written == path) {
             Some((_, text)) => text.contains("[Install]"),
             None => !["static", "generated", "indirect"].contains(&found.enabled.as_str()),
-        }
+        };
+        ServiceStates { enabled: if has_install { self.states().enabled } else { None }, ..self.states() }
     }
 
     /// True if this plan writes the unit, the template of this instance, or the script of OpenRC.
@@ -477,15 +478,12 @@ impl ServiceResource {
     }
 
     /// True if this plan writes a file of the unit, which systemd must read again.
-    fn unit_changes(&self, effects: &PlannedEffects) -> bool {
+    fn changes_unit_file(&self, effects: &PlannedEffects) -> bool {
         let drop_ins = format!("/{}.d/", self.unit);
         let unit_file = format!("/{}", self.unit);
-        effects.brought.iter().any(|brought| match brought {
-            Effect::Path(path) => {
-                path.contains("/systemd/system/") && (path.contains(&drop_ins) || path.ends_with(&unit_file))
-            }
-            _ => false,
-        })
+        let is_of_unit = |path: &str| path.contains(&drop_ins) || path.ends_with(&unit_file);
+        let is_unit_path = |path: &str| path.contains("/systemd/system/") && is_of_unit(path);
+        effects.brought.iter().any(|effect| matches!(effect, Effect::Path(path) if is_unit_path(path)))
     }
 
     /// The restart or reload. Unless it `must_run`, a stopped service stays stopped.
@@ -500,35 +498,35 @@ impl ServiceResource {
     }
 
     fn change_states(&self, steps: ServiceSteps, verb: OperationVerb) -> ResourceChange {
-        let change = self.change(&steps.verbs, verb, &steps.title());
+        let change = self.change(&steps.list, verb, &steps.title());
         ResourceChange { diff: steps.diff, ..change }
     }
 
-    /// The name of the service follows the `title`.
-    fn change(&self, verbs: &[ServiceStep], verb: OperationVerb, title: &str) -> ResourceChange {
-        let only_reads_units = verbs == [ServiceStep::ReloadUnits];
+    /// Builds the change that runs `steps`. The name of the service is appended to `title`.
+    fn change(&self, steps: &[ServiceStep], verb: OperationVerb, title: &str) -> ResourceChange {
+        let only_reads_units = steps == [ServiceStep::ReloadUnits];
         ResourceChange {
             verb,
             title: format!("{title} {}", self.name()),
             guards_access: !only_reads_units && is_access_unit(&self.unit),
-            action: ActionCode::Service { unit: self.unit.clone(), steps: verbs.to_vec() }.into(),
-            made_parts: Vec::from_iter(verbs.contains(&ServiceStep::Mask).then(|| to_mask_entry(&self.unit))),
-            removed_parts: Vec::from_iter(verbs.contains(&ServiceStep::Unmask).then(|| to_mask_entry(&self.unit))),
+            action: ActionCode::Service { unit: self.unit.clone(), steps: steps.to_vec() }.into(),
+            made_parts: Vec::from_iter(steps.contains(&ServiceStep::Mask).then(|| to_mask_entry(&self.unit))),
+            removed_parts: Vec::from_iter(steps.contains(&ServiceStep::Unmask).then(|| to_mask_entry(&self.unit))),
             undo: if only_reads_units { Undo::needless() } else { Undo::saves([NodeState::Unit(self.unit.clone())]) },
-            service: verbs.iter().any(|verb| verb.loads_files()).then(|| ServiceGuard {
+            service: steps.iter().any(|step| step.loads_files()).then(|| ServiceGuard {
                 unit: self.unit.clone(),
                 checks: self.attributes.check.iter().cloned().collect(),
                 reacts_to: self.proven_resources(),
                 watch_time: self.attributes.watch_time,
                 ready: self.attributes.ready.clone(),
                 is_new: verb == OperationVerb::Create,
-                is_reload: verbs.iter().all(|verb| matches!(verb, ServiceStep::Reload | ServiceStep::TryReload)),
+                is_reload: steps.iter().all(|step| matches!(step, ServiceStep::Reload | ServiceStep::TryReload)),
             }),
             ..ResourceChange::default()
         }
     }
 
-    /// The ids of the resources that a start proves: those that trigger the service, and always its own unit file.
+    /// The resources that a successful start shows to be correct: the triggers of the service, and its own unit file.
     fn proven_resources(&self) -> Vec<ResourceId> {
         let mut ids: Vec<ResourceId> = self.triggers().into_iter().map(|trigger| trigger.on).collect();
         let units = std::iter::once(self.unit.clone()).chain(find_template(&self.unit));
@@ -543,10 +541,3 @@ impl ServiceResource {
 }
 
 const FOLDER_KINDS: [&str; 3] = [archive::KIND.name, checkout::KIND.name, directory::KIND.name];
-
-/// The file whose age shows whether a trigger is still pending.
-fn find_watched_file(id: &ResourceId) -> Option<String> {
-    let paths = id.footprint().paths;
-    // Which files of a repository or a container the node has is not known here.
-    <[String; 1]>::try_from(paths).ok().map(|[path]| path)
-}

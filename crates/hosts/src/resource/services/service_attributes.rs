@@ -63,7 +63,7 @@ impl ServiceStates {
         ServiceStates { running: Some(is_on), enabled: Some(is_on), masked: None }
     }
 
-    /// True if none of the states is decided.
+    /// True if none of the states is declared.
     pub fn is_empty(self) -> bool {
         self == ServiceStates::default()
     }

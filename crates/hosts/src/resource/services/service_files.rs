@@ -1,16 +1,16 @@
-//! The files that belong to a service, according to its unit and to the package that has brought the unit.
+//! Decides whether a changed file belongs to a service, from what its unit names and from the files of the package that has the unit.
 
 use crate::resource::shared::path::{is_below, list_folders_above, parent_folder};
 use crate::resource::shared::{TextDiff, TriggerAction};
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::shell;
 
-/// A package keeps single files of its settings here. In another shared folder, such as /etc/logrotate.d, its file is for
-/// another program.
+/// Folders in which many packages each keep a file with their own settings. In other shared folders, such as
+/// /etc/logrotate.d, the file of a package is for another program.
 const SHARED_FOLDERS: [&str; 3] = ["/etc", "/etc/default", "/etc/sysconfig"];
 /// One package has all the services that read this folder, and each reads the file of its own name.
 const SYSTEMD_FOLDER: &str = "/etc/systemd";
-/// They notice new files by themselves.
+/// These units notice new files by themselves, and need no restart.
 const WATCHING_UNITS: [&str; 3] = ["cron.service", "crond.service", "cronie.service"];
 
 /// A file that gets another content or is removed, or a folder whose files are exchanged.
@@ -124,10 +124,11 @@ impl ServiceFiles {
             return name.is_some_and(|name| path.starts_with(&format!("{SYSTEMD_FOLDER}/{name}.conf")));
         }
 
-        let mut sources = files.unit_files.iter().filter_map(|file| self.packaged.get(file.trim_start_matches("/usr")));
-        let Some(source) = sources.next().and_then(BTreeSet::first).filter(|_| !unit.starts_with("systemd-")) else {
+        if unit.starts_with("systemd-") {
             return false;
-        };
+        }
+        let sources = files.unit_files.iter().find_map(|file| self.packaged.get(file.trim_start_matches("/usr")));
+        let Some(source) = sources.and_then(BTreeSet::first) else { return false };
 
         let is_own_file = SHARED_FOLDERS.contains(&parent_folder(path))
             && self.packaged.get(path).is_some_and(|owners| owners.contains(source));
@@ -136,7 +137,7 @@ impl ServiceFiles {
         is_own_file || folders.any(|folder| self.find_main_source(folder) == Some(source))
     }
 
-    /// Many packages may add a file to a folder, so it belongs to the source with the most paths in it.
+    /// The source package with the most paths in `folder`, which is taken to own it; `None` for a tie.
     fn find_main_source(&self, folder: &str) -> Option<&String> {
         let mut counts: BTreeMap<&String, usize> = BTreeMap::new();
         for (_, sources) in self.packaged.iter().filter(|(path, _)| is_below(path, folder)) {
@@ -144,8 +145,8 @@ impl ServiceFiles {
         }
 
         let most = counts.values().max()?;
-        let mut leading = counts.iter().filter(|(_, count)| *count == most);
-        leading.next().filter(|_| leading.next().is_none()).map(|(source, _)| *source)
+        let leading = Vec::from_iter(counts.iter().filter(|(_, count)| *count == most));
+        if let [(source, _)] = leading[..] { Some(*source) } else { None }
     }
 }
 
@@ -170,10 +171,12 @@ impl UnitFiles {
         }
     }
 
-    /// True for what only a new process reads: its environment, its program, and the script that an interpreter runs.
+    /// True if only a new process would see the change: it is in the environment, the program, or the script that an
+    /// interpreter runs.
     fn starts_from(&self, ChangedPath { path, is_tree, .. }: &ChangedPath) -> bool {
-        let is_changed = |named: &str| named == path || *is_tree && is_below(named, path);
-        if *is_tree && self.working_directory.iter().cloned().chain(self.list_arguments()).any(|one| is_changed(&one)) {
+        let is_changed = |named: &str| named == path || (*is_tree && is_below(named, path));
+        let mut used_paths = self.working_directory.iter().cloned().chain(self.list_arguments());
+        if *is_tree && used_paths.any(|used| is_changed(&used)) {
             return true;
         }
 
@@ -183,10 +186,11 @@ impl UnitFiles {
             || self.list_arguments().filter(is_code).any(|named| is_changed(&named))
     }
 
-    /// Outside /etc, a folder in a command is more likely to have data than settings.
+    /// True if the unit names the path, or a folder in /etc above it. Elsewhere, a folder is more likely to have data than
+    /// settings.
     fn names_setting(&self, path: &str) -> bool {
         let mut named = self.list_arguments().chain(self.configuration_folders.iter().cloned());
-        named.any(|named| named == path || named.starts_with("/etc/") && is_below(path, &named))
+        named.any(|named| named == path || (named.starts_with("/etc/") && is_below(path, &named)))
     }
 
     /// The words of the commands as absolute paths.
@@ -196,11 +200,8 @@ impl UnitFiles {
             if word.starts_with('/') {
                 return Some(word.to_owned());
             }
-            Some(format!(
-                "{}/{}",
-                self.working_directory.as_ref()?.trim_end_matches('/'),
-                word.trim_start_matches("./")
-            ))
+            let folder = self.working_directory.as_ref()?.trim_end_matches('/');
+            Some(format!("{folder}/{}", word.trim_start_matches("./")))
         })
     }
 }

@@ -3,13 +3,13 @@
 use super::service::{ServiceStates, UnitState};
 use crate::resource::shared::{ResourceDiff, ServiceStep, format_flag};
 
-/// The steps as verbs of `service_change`, as words of a title, and as a diff.
+/// The steps for the shell function `service_change`, with the title and the diff that the plan shows for them.
 #[derive(Default)]
 pub struct ServiceSteps {
-    pub verbs: Vec<ServiceStep>,
+    pub list: Vec<ServiceStep>,
     title_words: Vec<&'static str>,
     pub diff: ResourceDiff,
-    /// True if it was plainly off, and is enabled or started.
+    /// True if a step enables a disabled unit or starts a stopped one. Restarting a failed unit is neither.
     pub turns_on: bool,
 }
 
@@ -33,7 +33,8 @@ impl ServiceSteps {
 
         let running = if found.active == "failed" { "failed" } else { format_flag(found.is_up()) };
         match wanted.running {
-            // The plan must be the same at every moment of the loop, or it would be outdated before it is applied.
+            // systemd keeps restarting the unit. Its state changes all the time, so the plan ignores it, or the plan would
+            // be outdated before it is applied.
             Some(true) if found.restarts.is_some() && !["failed", "inactive"].contains(&found.active.as_str()) => {
                 steps.add(ServiceStep::Restart, "restart", "running", "ends again and again", "yes");
             }
@@ -52,7 +53,7 @@ impl ServiceSteps {
         steps
     }
 
-    /// `enable and start`
+    /// The steps as words, such as `enable and start`.
     pub fn title(&self) -> String {
         match self.title_words.split_last() {
             Some((last, first @ [_, ..])) => format!("{} and {last}", first.join(", ")),
@@ -60,9 +61,9 @@ impl ServiceSteps {
         }
     }
 
-    fn add(&mut self, verb: ServiceStep, word: &'static str, attribute: &str, before: &str, after: &str) {
-        self.verbs.push(verb);
-        self.turns_on |= (before, after) == ("no", "yes") && verb != ServiceStep::Mask;
+    fn add(&mut self, step: ServiceStep, word: &'static str, attribute: &str, before: &str, after: &str) {
+        self.list.push(step);
+        self.turns_on |= (before, after) == ("no", "yes") && step != ServiceStep::Mask;
         self.title_words.push(word);
         self.diff.add(attribute, Some(before), Some(after));
     }

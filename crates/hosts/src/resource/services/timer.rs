@@ -31,7 +31,7 @@ const REPEATED_FIRST_RUN: &str = "\nOnActiveSec=0\n";
 #[derive(Clone, Debug)]
 struct TimerResource {
     common: CommonAttributes,
-    /// In the order in which they are handled.
+    /// The two units and the state of the timer, in the order in which they are applied.
     parts: Vec<Arc<dyn Resource>>,
     /// Has the command if that contains a secret, and is absent otherwise.
     command_file: PrivateFile,
@@ -40,14 +40,14 @@ struct TimerResource {
     /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
     timer_file: Option<Arc<dyn Resource>>,
     schedule: ScheduleKind,
-    /// The words for a run that the start of the timer may cause.
+    /// For the plan: when the job first runs, if starting the timer may run it.
     first_run: Option<String>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum ScheduleKind {
     Calendar,
-    /// With or without a calendar.
+    /// With `on_boot`, whether or not it also has `on_calendar`.
     Boot,
     /// With `every`. Such a timer always has a next time.
     Interval,
@@ -102,7 +102,8 @@ fn replaces_repeated_first_run(change: &ResourceChange) -> bool {
     change.diff.text.as_ref().is_some_and(|text| text.before.contains(REPEATED_FIRST_RUN))
 }
 
-fn build_revival(timer: &str) -> ResourceChange {
+/// For a timer with `every` that has no next run, although it should always have one.
+fn build_rescheduling(timer: &str) -> ResourceChange {
     ResourceChange {
         title: format!("schedule the next run of {timer}"),
         diff: ResourceDiff::of("next run", Some("never"), Some("after its interval")),
@@ -110,6 +111,10 @@ fn build_revival(timer: &str) -> ResourceChange {
         undo: Undo::needless(),
         ..ResourceChange::default()
     }
+}
+
+fn changes_text(change: &ResourceChange) -> bool {
+    change.diff.text.is_some()
 }
 
 fn changes_times(change: &ResourceChange) -> bool {
@@ -122,7 +127,8 @@ impl TimerResource {
         self.command_file.find_wanted().into_iter().chain(&self.parts)
     }
 
-    /// The changes of the unit of an active timer, which must not run the job. `usual` writes the file and reloads systemd.
+    /// Replaces the `usual` changes of an active timer's unit, which write the file and reload systemd, where they could
+    /// run the job.
     fn change_active_timer(
         &self,
         usual: Vec<ResourceChange>,
@@ -130,30 +136,27 @@ impl TimerResource {
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
         let has_repeated_run = usual.iter().any(replaces_repeated_first_run);
-        let has_new_calendar =
-            self.schedule == ScheduleKind::Calendar && usual.iter().any(|change| change.diff.text.is_some());
-        let has_new_times =
-            self.schedule != ScheduleKind::Calendar && !has_repeated_run && usual.iter().any(changes_times);
-        let Some(file) = self.timer_file.as_ref().filter(|_| has_repeated_run || has_new_calendar || has_new_times)
-        else {
-            return Ok(usual);
+        let reschedule = match self.schedule {
+            ScheduleKind::Calendar => usual.iter().any(changes_text).then_some("reschedule_timer"),
+            _ if has_repeated_run => None,
+            _ => usual.iter().any(changes_times).then_some("restart_timer_without_run"),
         };
+        let needs_care = has_repeated_run || reschedule.is_some();
+        let (Some(file), true) = (&self.timer_file, needs_care) else { return Ok(usual) };
 
         let timer = format!("{}.timer", self.name());
-        let function = if has_new_calendar { "reschedule_timer" } else { "restart_timer_without_run" };
-        let is_rescheduled = has_new_calendar || has_new_times;
         let mut changes = file.compare(facts, effects, false)?;
         for change in &mut changes {
             change.brings.clear();
 
             // Any reload by an earlier operation would run the job.
             change.traits.goes_first = has_repeated_run;
-            if is_rescheduled {
+            if let Some(function) = reschedule {
                 change.action.surround("", &(shell::join([function, &timer]) + "\n"));
             }
         }
 
-        if !is_rescheduled {
+        if reschedule.is_none() {
             changes.push(unit::build_reload(&timer));
         }
         Ok(changes)
@@ -174,8 +177,7 @@ impl Resource for TimerResource {
     }
 
     fn wanted(&self) -> PlainValue {
-        let parts = self.list_wanted_parts().map(|part| (part.id().to_string(), part.wanted()));
-        parts.collect()
+        self.list_wanted_parts().map(|part| (part.id().to_string(), part.wanted())).collect()
     }
 
     fn texts(&self) -> Vec<(String, String)> {
@@ -203,7 +205,7 @@ impl Resource for TimerResource {
         for part in &self.parts {
             let mut changes = part.compare(&facts, &effects, force)?;
             if part.id() == ResourceId::new("unit", &timer_name) && found.is_up() {
-                has_new_unit = changes.iter().any(|change| change.diff.text.is_some());
+                has_new_unit = changes.iter().any(changes_text);
                 changes = self.change_active_timer(changes, &facts, &effects)?;
             }
 
@@ -223,7 +225,7 @@ impl Resource for TimerResource {
                         all.extend(part.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &[])))
                     }
                     ScheduleKind::Interval if found.has_elapsed() && !all.iter().any(changes_times) => {
-                        all.push(build_revival(&timer_name));
+                        all.push(build_rescheduling(&timer_name));
                     }
                     _ => {}
                 }

@@ -3,6 +3,7 @@
 use super::unit;
 use super::unit_text::{format_unit_value, quote_command_word};
 use crate::resource::shared::*;
+use lazy_regex::regex;
 
 #[derive(Attributes)]
 pub struct TimerAttributes {
@@ -39,7 +40,7 @@ pub struct TimerAttributes {
 /// By default, systemd may delay each run by a minute.
 const FIRST_RUN: &str = "OnBootSec=1s\nAccuracySec=1s";
 
-/// systemd reads this file as root, and ignores it as a unit.
+/// The file that has a secret command. systemd reads it as root, and does not mistake it for a unit.
 pub fn find_command_path(name: &str) -> String {
     unit::find_unit_path(&format!("{name}.service.env"))
 }
@@ -101,7 +102,7 @@ impl TimerAttributes {
     }
 }
 
-/// The units of systemd.time(7), longest names first.
+/// The units of systemd.time(7).
 const TIME_UNITS: &[&str] = &[
     "seconds", "second", "sec", "minutes", "minute", "min", "months", "month", "msec", "usec", "hours", "hour", "hr",
     "days", "day", "weeks", "week", "years", "year", "us", "µs", "μs", "ms", "s", "m", "h", "d", "w", "M", "y",
@@ -110,23 +111,10 @@ const TIME_UNITS: &[&str] = &[
 /// True if systemd accepts a time span such as `1h 30min`. It ignores an invalid one, and the timer would run once or
 /// never.
 fn is_time_span(text: &str) -> bool {
-    let mut rest = text.trim();
-    if rest.is_empty() {
-        return false;
-    }
-    while !rest.is_empty() {
-        let after = rest.trim_start_matches(|c: char| c.is_ascii_digit() || c == '.');
-        if after.len() == rest.len() {
-            return false;
-        }
-        let after = after.trim_start();
-        let word = after.split(|c: char| c.is_ascii_digit() || c.is_whitespace()).next().unwrap_or_default();
-        if !word.is_empty() && !TIME_UNITS.contains(&word) {
-            return false;
-        }
-        rest = after.get(word.len()..).unwrap_or_default().trim_start();
-    }
-    true
+    let text = text.trim();
+    let mut units = regex!("^[0-9.]+|[0-9][0-9.]*").split(text).map(str::trim);
+    let starts_with_number = text.starts_with(|c: char| c.is_ascii_digit() || c == '.');
+    starts_with_number && units.all(|unit| unit.is_empty() || TIME_UNITS.contains(&unit))
 }
 
 #[cfg(test)]

@@ -2,6 +2,8 @@
 
 use chrono::NaiveDateTime;
 
+const FORMAT: &str = "%Y-%m-%d %H:%M:%S";
+
 /// A UTC timestamp with the precision of the output.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct FactTimestamp {
@@ -16,31 +18,25 @@ impl FactTimestamp {
     /// `TZ=UTC`) or seconds since 1970. `None` for any other text.
     pub fn parse(text: &str) -> Option<FactTimestamp> {
         let words: Vec<&str> = text.split_whitespace().collect();
-        let (date, time) = match words.as_slice() {
-            [seconds] => return FactTimestamp::parse_seconds(seconds),
-            [weekday, date, time, ..] if weekday.starts_with(|c: char| c.is_ascii_alphabetic()) => (date, time),
-            [date, time, ..] => (date, time),
+        let (date, time) = match words[..] {
+            [seconds] => (None, seconds),
+            [weekday, date, time, ..] if weekday.starts_with(|c: char| c.is_ascii_alphabetic()) => (Some(date), time),
+            [date, time, ..] => (Some(date), time),
             [] => return None,
         };
+
         let (whole, fraction) = time.split_once('.').unwrap_or((time, ""));
-        let at = NaiveDateTime::parse_from_str(&format!("{date} {whole}"), "%Y-%m-%d %H:%M:%S").ok()?;
-        FactTimestamp::new(at.and_utc().timestamp(), fraction)
-    }
-
-    fn parse_seconds(text: &str) -> Option<FactTimestamp> {
-        let (whole, fraction) = text.split_once('.').unwrap_or((text, ""));
-        FactTimestamp::new(whole.parse().ok()?, fraction)
-    }
-
-    fn new(seconds: i64, fraction: &str) -> Option<FactTimestamp> {
-        let digits: String = fraction.chars().take(9).collect();
-        let nanos = if digits.is_empty() { 0 } else { format!("{digits:0<9}").parse().ok()? };
-        Some(FactTimestamp { seconds, nanos, digits: digits.len() as u32 })
+        let seconds = match date {
+            Some(date) => NaiveDateTime::parse_from_str(&format!("{date} {whole}"), FORMAT).ok()?.and_utc().timestamp(),
+            None => whole.parse().ok()?,
+        };
+        let nanos = format!("{fraction:0<9.9}").parse().ok()?;
+        Some(FactTimestamp { seconds, nanos, digits: fraction.len().min(9) as u32 })
     }
 
     /// True if this timestamp is after `other`, with the lower precision of the two.
     pub fn is_after(self, other: FactTimestamp) -> bool {
-        let unit = 10_u32.pow(9 - self.digits.min(other.digits).min(9));
+        let unit = 10_u32.pow(9 - self.digits.min(other.digits));
         (self.seconds, self.nanos / unit) > (other.seconds, other.nanos / unit)
     }
 }

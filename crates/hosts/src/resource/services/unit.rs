@@ -3,7 +3,6 @@
 
 use super::service::{self, UnitState};
 use crate::resource::files::file;
-use crate::resource::shared::declarations::build_resource;
 use crate::resource::shared::*;
 use crate::{file_content_methods, impl_declared};
 use suil_base::core::shell;
@@ -56,17 +55,6 @@ impl Attributes for ModeOfFile {
 pub const FOLDER: &str = "/etc/systemd/system";
 const QUADLET_FOLDER: &str = "/etc/containers/systemd";
 
-/// The suffixes of quadlets, each with what its service has after the name.
-const QUADLETS: &[(&str, &str)] = &[
-    ("container", ""),
-    ("kube", ""),
-    ("pod", "-pod"),
-    ("volume", "-volume"),
-    ("network", "-network"),
-    ("image", "-image"),
-    ("build", "-build"),
-];
-
 /// The name of the unit, and for a drop-in the name of its file.
 fn split_drop_in(name: &str) -> (&str, Option<&str>) {
     name.split_once(".d/").map_or((name, None), |(unit, file)| (unit, Some(file)))
@@ -91,8 +79,11 @@ pub fn find_unit_of_path(path: &str) -> Option<String> {
 /// The service that Podman generates from the quadlet of this name.
 fn find_quadlet_service(unit: &str) -> Option<String> {
     let (name, suffix) = unit.rsplit_once('.')?;
-    let (_, end) = QUADLETS.iter().find(|(known, _)| *known == suffix)?;
-    Some(format!("{name}{end}.service"))
+    match suffix {
+        "container" | "kube" => Some(format!("{name}.service")),
+        "pod" | "volume" | "network" | "image" | "build" => Some(format!("{name}-{suffix}.service")),
+        _ => None,
+    }
 }
 
 #[derive(Debug)]
@@ -101,7 +92,7 @@ struct UnitResource {
     /// The unit of the file: its own name, for a drop-in the name before `.d/`, or the service of a quadlet.
     unit: String,
     is_quadlet: bool,
-    /// The folder that the operation creates, as no other resource owns it.
+    /// The folder of a drop-in or quadlet. The operation creates it, because no other resource does.
     folder: Option<String>,
     present: bool,
     file: Arc<dyn Resource>,
@@ -140,7 +131,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }))
 }
 
-/// A new file with a secret is private. Closing an existing one would hide nothing that systemd shows.
+/// Makes a new file with a secret private. An existing file keeps its mode, because `systemctl show` tells all users its
+/// content anyway.
 fn keep_existing_mode(file: &Arc<dyn Resource>) -> Arc<dyn Resource> {
     let private = add_secret_parts(file, &SecretParts::for_content());
     private.spare_existing_access().unwrap_or(private)
@@ -152,14 +144,15 @@ pub fn build_root_file(
     path: &str,
     content: Option<FileContent>,
     values: &PlainValue,
-) -> Result<Arc<dyn Resource>, Problem> {
-    let mut inner = PlainValue::from_texts([("owner", "root"), ("group", "root")]);
-    for key in ["content", "source", "template", "ensure", "mode"] {
+) -> BuiltResource {
+    let mut inner = Ownership { owner: Some("root".to_owned()), group: Some("root".to_owned()) }.to_wanted();
+    // Each attribute of a unit is also an attribute of a file.
+    for key in KIND.attribute_names() {
         if let Some(value) = values.get(key) {
             inner.set(key, value.clone());
         }
     }
-    build_resource::build_resource("file", path, &inner, content, from.place)
+    build_resource("file", path, &inner, content, from.place)
 }
 
 /// Builds the `unit` that a timer or a container consists of. Without a text, it is absent.
@@ -181,8 +174,9 @@ pub(super) fn assume_changes(
     }
 }
 
-/// Stages the upload of an action beside its target when the action runs, since the action may create the folder.
-pub fn stage_on_node(mut action: OperationAction) -> OperationAction {
+/// An upload is normally put beside its target before the action runs. This makes the action copy it there itself, after
+/// creating the folder.
+pub fn stage_on_node(action: &mut OperationAction) {
     if let [upload] = action.uploads.as_mut_slice()
         && let Some(target) = upload.beside.take()
     {
@@ -190,7 +184,6 @@ pub fn stage_on_node(mut action: OperationAction) -> OperationAction {
         let folder = shell::quote(path::parent_folder(&target));
         action.surround(&format!("mkdir -p -- {folder}\ncp -- \"$1\" {staged}\nset -- {staged}\n"), "");
     }
-    action
 }
 
 pub fn build_reload(unit: &str) -> ResourceChange {
@@ -224,12 +217,10 @@ impl Resource for UnitResource {
         let is_template = service::is_template(&self.unit);
         let found =
             if is_template { UnitState::default() } else { facts.require(self, &service::request_unit(&self.unit))? };
-        if found.is_openrc() || facts.family == "alpine" && is_template {
-            return if self.present {
-                Err(build_openrc_problem(self, "a script in `/etc/init.d`"))
-            } else {
-                Ok(Vec::new())
-            };
+        // The node is not asked about a template, so only its family can tell.
+        if found.is_openrc() || (is_template && facts.family == "alpine") {
+            let problem = build_openrc_problem(self, "a script in `/etc/init.d`");
+            return if self.present { Err(problem) } else { Ok(Vec::new()) };
         }
 
         let mut effects = effects.clone();
@@ -281,10 +272,10 @@ impl UnitResource {
     /// Adds the work of systemd to a change of the file.
     fn complete_change(&self, change: &mut ResourceChange, found: &UnitState, effects: &PlannedEffects) {
         if self.folder.is_some() {
-            change.action = stage_on_node(std::mem::take(&mut change.action));
+            stage_on_node(&mut change.action);
         }
 
-        // Without the path: it would make a later operation reload systemd, which this one already does.
+        // The change must not announce its path, or a later operation would reload systemd a second time.
         change.brings.clear();
         if self.present {
             change.brings.push(Effect::Unit(self.unit.clone()));
@@ -298,13 +289,9 @@ impl UnitResource {
             change.undo.states.push(NodeState::Entry(folder.clone()));
         }
 
-        if change.verb == OperationVerb::Create && self.folder.is_none() && found.is_missing() {
-            change
-                .action
-                .surround("", &(shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]) + "\n"));
-        } else {
-            change.action.surround("", "systemctl daemon-reload\n");
-        }
+        let is_new_unit = change.verb == OperationVerb::Create && self.folder.is_none() && found.is_missing();
+        let load = shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]) + "\n";
+        change.action.surround("", if is_new_unit { &load } else { "systemctl daemon-reload\n" });
     }
 
     fn stop_before_removal(&self, change: &mut ResourceChange, found: &UnitState) {

@@ -1,4 +1,4 @@
-//! What a new text of a unit file means for the unit, beyond the reload of systemd.
+//! What else a changed unit file needs besides `daemon-reload`: a restart of the service, or new symlinks for its `[Install]` section.
 
 use super::service::{UnitState, find_template, is_template, to_service_id};
 use super::unit::{self, find_unit_of_path};
@@ -56,11 +56,13 @@ fn list_settings(text: &str) -> Vec<UnitSetting> {
     settings
 }
 
-/// False if the running process is as the new text would start it.
+/// True if the change of a unit file takes effect only after a restart.
 pub fn needs_restart(change: &ResourceChange) -> bool {
     let list_settings_of_process = |text: &str| {
         let mut settings = list_settings(text);
-        settings.retain(|one| one.section != INSTALL && !SETTINGS_OF_MANAGER.contains(&one.key.as_str()));
+        settings.retain(|UnitSetting { section, key, .. }| {
+            section != INSTALL && !SETTINGS_OF_MANAGER.contains(&key.as_str())
+        });
         settings
     };
 
@@ -97,12 +99,10 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     }
     let (path, text) = (shell::quote(&file.path), text.clone());
 
-    // Another release of suil may write such a setting differently. A file that is newer than its process would cause a restart later.
-    if is_of_stock_module
-        && change.verb == OperationVerb::Change
-        && unit.ends_with(".service")
-        && !needs_restart(change)
-    {
+    // A new release of suil may reword the unit of a stock module. The file keeps its time, because a unit file that is newer
+    // than its process would cause a restart later.
+    let rewrites_service = change.verb == OperationVerb::Change && unit.ends_with(".service");
+    if is_of_stock_module && rewrites_service && !needs_restart(change) {
         change.traits.triggers_nothing = true;
         let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nsystemctl daemon-reload\n");
         change.action.surround(&format!("unit_time=$(stat -c %Y -- {path})\n"), &keep_time);
@@ -128,17 +128,16 @@ pub fn note_undeclared_service(change: &mut ResourceChange, is_declared: impl Fn
     }
 }
 
-/// `systemctl reenable` would also delete the links that a person has added.
+/// Makes the symlinks of an enabled unit follow its new `[Install]` section. `systemctl reenable` would also delete links
+/// that a person has added.
 fn move_boot_links(change: &mut ResourceChange, unit: &str, text: &TextDiff, facts: &Facts) {
     let [before, after] = [&text.before, &text.after].map(|text| list_boot_links(text, unit));
     if before == after || !UnitState::read(facts, unit).is_ok_and(|state| state.has_boot_link()) {
         return;
     }
 
-    let mut script = String::new();
-    for link in &before - &after {
-        script += &format!("[ ! -L {0} ] || rm -- {0}\n", shell::quote(&link));
-    }
+    let remove_link = |link: &String| format!("[ ! -L {0} ] || rm -- {0}\n", shell::quote(link));
+    let mut script: String = before.difference(&after).map(remove_link).collect();
     script += &match after.is_empty() {
         true => "systemctl daemon-reload\n".to_owned(),
         false => format!("systemctl enable -q -- {}\n", shell::quote(unit)),

@@ -7,8 +7,11 @@ use crate::resource::shared::{FactRequest, Facts, Fields, TriggerAction};
 /// The current state of a unit.
 #[derive(Clone, Debug, Default, Fields)]
 pub struct UnitState {
+    /// `LoadState`, such as `loaded` or `not-found`.
     pub load: String,
+    /// `ActiveState`, such as `active` or `failed`.
     pub active: String,
+    /// `UnitFileState`, such as `enabled` or `static`.
     pub(super) enabled: String,
     pub need_reload: bool,
     started_at: String,
@@ -19,10 +22,11 @@ pub struct UnitState {
     service_type: Option<String>,
     /// `RemainAfterExit`
     remains: Option<bool>,
+    /// `SubState`, such as `running` or `auto-restart`.
     sub: Option<String>,
     /// The units that start this one; `None` if the node was not asked.
     pulled_by: Option<String>,
-    /// The enabled socket that starts sshd at the first login. It counts as `enabled`, unless the data declares it, too.
+    /// The enabled socket that starts sshd at the first login.
     pub(super) socket: Option<String>,
     /// How often systemd has restarted it, if it still does.
     pub(super) restarts: Option<u64>,
@@ -50,7 +54,7 @@ enum MtimeFact {
     Absent,
 }
 
-/// A time after everything that a run writes.
+/// The end of the year 9999 in seconds, which is after everything that a run writes.
 const END_OF_TIME: &str = "253402300799";
 
 /// The request for the state of a unit.
@@ -62,7 +66,7 @@ pub fn request_mtime(path: &str) -> FactRequest {
     FactRequest::typed::<MtimeFact>("mtime", [path])
 }
 
-pub fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
+fn read_mtime(facts: &Facts, path: &str) -> Option<FactTimestamp> {
     let MtimeFact::Present { at } = facts.read(&request_mtime(path)).ok()? else { return None };
     FactTimestamp::parse(&at)
 }
@@ -116,10 +120,6 @@ impl UnitState {
             _ => return,
         };
         self.enabled = enabled.to_owned();
-    }
-
-    pub(super) fn find_start_time(&self) -> Option<FactTimestamp> {
-        FactTimestamp::parse(&self.started_at)
     }
 
     /// True if the file was written after the last start, or for a reload, after the last reload too.
@@ -177,9 +177,8 @@ impl UnitState {
         }
     }
 
-    /// True for a service that ends when its work is done, and has done it. systemd remembers that only for units that
-    /// others need. For the rest it is unknown, and they must not run in every apply. `enables`: it will be needed by
-    /// others after this plan.
+    /// True for a oneshot service that has run already. systemd remembers a run only for units that others need. Any other
+    /// oneshot service is taken to have run, or it would run in every apply. `enables` is true if this plan enables it.
     pub(super) fn has_done_its_work(&self, enables: bool) -> bool {
         let is_needed = self.enabled == "enabled" || (enables && !self.is_enabled());
         let has_run = FactTimestamp::parse(&self.changed_at).is_some();
@@ -204,7 +203,7 @@ impl UnitState {
         self.service_type.as_deref() == Some("oneshot")
     }
 
-    /// True if it ends when its work is done, and does not count as active afterwards.
+    /// True if the service exits when its work is done, and is inactive afterwards.
     pub(super) fn is_oneshot(&self) -> bool {
         self.runs_once() && self.remains != Some(true)
     }

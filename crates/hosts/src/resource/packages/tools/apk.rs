@@ -1,7 +1,7 @@
 //! apk of Alpine.
 
 use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
-use crate::resource::packages::repository_settings::{RepositoryLack, RepositorySettings};
+use crate::resource::packages::repository_settings::{RepositoryFault, RepositorySettings};
 use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
@@ -20,22 +20,19 @@ pub const RULES: ToolRules = ToolRules {
     source_path: |name| format!("/etc/apk/repositories.d/{name}.list"),
     shares_source_file: false,
     format_source,
-    find_lack,
+    find_fault,
 };
 
 /// Reads lines of `name version arch`, separated by tabs, and a fourth field if a part of the package is broken.
 fn parse_apk(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
+    let mut package = InstalledPackage::default();
     for line in lines.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
         let [_, version, _, rest @ ..] = fields.as_slice() else { continue };
-        out.state = match rest.first() {
-            Some(broken) => PackageState::Broken((*broken).to_owned()),
-            None => PackageState::Installed,
-        };
-        out.add_version(version);
+        package.state = rest.first().map_or(PackageState::Installed, |fault| PackageState::Broken((*fault).to_owned()));
+        package.add_version(version);
     }
-    out
+    package
 }
 
 /// One address a line. apk has no other way to disable a repository than a comment.
@@ -44,19 +41,18 @@ fn format_source(settings: &RepositorySettings, _name: &str, _key: &str) -> Stri
     settings.uris.iter().map(|uri| format!("{start}{uri}\n")).collect()
 }
 
-fn find_lack(settings: &RepositorySettings) -> Option<RepositoryLack> {
+fn find_fault(settings: &RepositorySettings) -> Option<RepositoryFault> {
     if settings.uris.is_empty() {
         let expected = "expected an address such as `https://dl-cdn.alpinelinux.org/alpine/v3.22/community`";
-        return Some(RepositoryLack { what: "`uris` is missing", expected });
+        return Some(RepositoryFault { what: "`uris` is missing", expected });
     }
     if settings.trusted {
-        return Some(RepositoryLack {
+        return Some(RepositoryFault {
             what: "`trusted` is not possible on Alpine: apk accepts unsigned packages from every repository or from none",
             expected: "expected a signed repository and its `key`",
         });
     }
-    let is_other = settings.key.as_ref().is_some_and(|key| !key.is_rsa());
-    is_other.then_some(RepositoryLack {
+    (!settings.key.as_ref()?.is_rsa()).then_some(RepositoryFault {
         what: "`key` is a PGP key, which apk cannot use",
         expected: "expected the text of an RSA key, which begins with `-----BEGIN PUBLIC KEY-----`",
     })

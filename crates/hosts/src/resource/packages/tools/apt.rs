@@ -1,7 +1,7 @@
 //! apt, with the database of dpkg.
 
 use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
-use crate::resource::packages::repository_settings::{RepositoryLack, RepositorySettings};
+use crate::resource::packages::repository_settings::{RepositoryFault, RepositorySettings};
 use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
@@ -20,18 +20,17 @@ pub const RULES: ToolRules = ToolRules {
     source_path: |name| format!("/etc/apt/sources.list.d/{name}.sources"),
     shares_source_file: false,
     format_source,
-    find_lack,
+    find_fault,
 };
 
-/// Reads lines of `name want eflag status version arch`, separated by tabs. If one architecture is broken, the package
-/// is.
+/// Reads lines of `name want eflag status version arch`, separated by tabs. The package is broken if one architecture is.
 pub fn parse_dpkg(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
+    let mut package = InstalledPackage::default();
     for line in lines.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
         let [_, want, flag, status, version, _] = fields.as_slice() else { continue };
         // A hold remains after its package was removed.
-        out.held |= *want == "hold" && !["not-installed", "config-files"].contains(status);
+        package.held |= *want == "hold" && !["not-installed", "config-files"].contains(status);
         let state = match (*flag, *status) {
             (_, "not-installed") => continue,
             (_, "config-files") => PackageState::Leftovers,
@@ -40,42 +39,33 @@ pub fn parse_dpkg(lines: &str) -> InstalledPackage {
             (_, status) => PackageState::Broken(status.to_owned()),
         };
         if state != PackageState::Leftovers {
-            out.add_version(version);
+            package.add_version(version);
         }
-        out.state = match (std::mem::take(&mut out.state), state) {
+        package.state = match (std::mem::take(&mut package.state), state) {
             (broken @ PackageState::Broken(_), _) => broken,
             (PackageState::Installed, PackageState::Leftovers) => PackageState::Installed,
             (_, state) => state,
         };
     }
-    out
+    package
 }
 
+/// The text of a `.sources` file, without the fields that are empty.
 fn format_source(settings: &RepositorySettings, _name: &str, key: &str) -> String {
-    let mut text = String::new();
-    let mut line = |name: &str, words: &[String]| {
-        if !words.is_empty() {
-            text.push_str(&format!("{name}: {}\n", words.join(" ")));
-        }
-    };
-    line("Types", &settings.types);
-    line("URIs", &settings.uris);
-    line("Suites", &settings.suites);
-    line("Components", &settings.components);
-    line("Architectures", &settings.architectures);
-    if settings.key.is_some() {
-        line("Signed-By", &[key.to_owned()]);
-    }
-    if settings.trusted {
-        line("Trusted", &["yes".to_owned()]);
-    }
-    if !settings.enabled {
-        line("Enabled", &["no".to_owned()]);
-    }
-    text
+    let fields = [
+        ("Types", settings.types.join(" ")),
+        ("URIs", settings.uris.join(" ")),
+        ("Suites", settings.suites.join(" ")),
+        ("Components", settings.components.join(" ")),
+        ("Architectures", settings.architectures.join(" ")),
+        ("Signed-By", if settings.key.is_some() { key } else { "" }.to_owned()),
+        ("Trusted", if settings.trusted { "yes" } else { "" }.to_owned()),
+        ("Enabled", if settings.enabled { "" } else { "no" }.to_owned()),
+    ];
+    fields.iter().filter(|(_, value)| !value.is_empty()).map(|(name, value)| format!("{name}: {value}\n")).collect()
 }
 
-fn find_lack(settings: &RepositorySettings) -> Option<RepositoryLack> {
-    let lack = RepositoryLack { what: "`suites` is missing", expected: "expected it for an apt repository" };
-    settings.suites.is_empty().then_some(lack).or_else(|| settings.find_key_lack())
+fn find_fault(settings: &RepositorySettings) -> Option<RepositoryFault> {
+    let fault = RepositoryFault { what: "`suites` is missing", expected: "expected it for an apt repository" };
+    settings.suites.is_empty().then_some(fault).or_else(|| settings.find_pgp_key_fault())
 }

@@ -20,13 +20,13 @@ pub const RULES: ToolRules = ToolRules {
     source_path: |name| format!("/etc/yum.repos.d/{name}.repo"),
     shares_source_file: false,
     format_source,
-    find_lack: RepositorySettings::find_key_lack,
+    find_fault: RepositorySettings::find_pgp_key_fault,
 };
 
 /// Reads lines of `name epoch version release arch`, separated by tabs, optionally after `=` and a tab. Messages have no tabs and
 /// are ignored.
 pub fn parse_rpm(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
+    let mut package = InstalledPackage::default();
     for line in lines.lines() {
         let fields: Vec<&str> = line.strip_prefix("=\t").unwrap_or(line).split('\t').collect();
         let [name, epoch, version, release, _] = fields.as_slice() else { continue };
@@ -34,13 +34,13 @@ pub fn parse_rpm(lines: &str) -> InstalledPackage {
         if *name == "gpg-pubkey" {
             continue;
         }
-        out.state = PackageState::Installed;
+        package.state = PackageState::Installed;
         match *epoch {
-            "0" => out.add_version(&format!("{version}-{release}")),
-            epoch => out.add_version(&format!("{epoch}:{version}-{release}")),
+            "0" => package.add_version(&format!("{version}-{release}")),
+            epoch => package.add_version(&format!("{epoch}:{version}-{release}")),
         }
     }
-    out
+    package
 }
 
 /// The line that [`parse_rpm`] would read after an installation, for simulated facts.
@@ -55,11 +55,8 @@ fn format_source(settings: &RepositorySettings, name: &str, key: &str) -> String
     if !settings.uris.is_empty() {
         text.push_str(&format!("baseurl={}\n", settings.uris.join("\n        ")));
     }
-    for (word, value) in [("metalink", &settings.metalink), ("mirrorlist", &settings.mirrorlist)] {
-        if let Some(value) = value {
-            text.push_str(&format!("{word}={value}\n"));
-        }
-    }
+    text.extend(settings.metalink.iter().map(|address| format!("metalink={address}\n")));
+    text.extend(settings.mirrorlist.iter().map(|address| format!("mirrorlist={address}\n")));
     text.push_str(&format!("enabled={}\n", u8::from(settings.enabled)));
     text.push_str(&format!("gpgcheck={}\n", u8::from(!settings.trusted)));
     if settings.key.is_some() {

@@ -1,7 +1,7 @@
 //! pacman of Arch.
 
 use crate::resource::packages::installed_package::{InstalledPackage, PackageState};
-use crate::resource::packages::repository_settings::{RepositoryLack, RepositorySettings};
+use crate::resource::packages::repository_settings::{RepositoryFault, RepositorySettings};
 use crate::resource::packages::tool_rules::ToolRules;
 
 pub const RULES: ToolRules = ToolRules {
@@ -20,17 +20,17 @@ pub const RULES: ToolRules = ToolRules {
     source_path: |_| "/etc/pacman.conf".to_owned(),
     shares_source_file: true,
     format_source,
-    find_lack,
+    find_fault,
 };
 
 /// Reads lines of `name version`, separated by tabs.
 fn parse_pacman(lines: &str) -> InstalledPackage {
-    let mut out = InstalledPackage::default();
+    let mut package = InstalledPackage::default();
     for (_, version) in lines.lines().filter_map(|line| line.split_once('\t')) {
-        out.state = PackageState::Installed;
-        out.add_version(version);
+        package.state = PackageState::Installed;
+        package.add_version(version);
     }
-    out
+    package
 }
 
 fn format_source(settings: &RepositorySettings, name: &str, _key: &str) -> String {
@@ -43,10 +43,10 @@ fn format_source(settings: &RepositorySettings, name: &str, _key: &str) -> Strin
     lines.iter().map(|line| format!("{start}{line}\n")).collect()
 }
 
-fn find_lack(settings: &RepositorySettings) -> Option<RepositoryLack> {
+fn find_fault(settings: &RepositorySettings) -> Option<RepositoryFault> {
     if settings.uris.is_empty() && settings.mirrorlist.is_none() {
         let expected = "expected an address such as `https://repo.example.com/$repo/$arch`";
-        return Some(RepositoryLack { what: "`uris` is missing", expected });
+        return Some(RepositoryFault { what: "`uris` is missing", expected });
     }
-    settings.find_key_lack()
+    settings.find_pgp_key_fault()
 }
