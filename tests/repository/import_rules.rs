@@ -41,10 +41,10 @@ const CRATES: &[(&str, &[Room])] = &[
             ("databases", &["shared"]),
             ("machine", &["shared"]),
             ("files", &["shared", "storage"]),
-            ("accounts", &["shared", "storage", "files"]),
             ("fetch", &["shared", "storage", "commands", "files"]),
             ("links", &["shared", "fetch"]),
             ("services", &["shared", "files", "fetch"]),
+            ("accounts", &["shared", "storage", "files", "services"]),
             ("packages", &["shared", "files", "fetch", "services"]),
             ("selinux", &["shared", "packages"]),
             (

@@ -90,8 +90,7 @@ fn build(
         Some(FileContent::Download(_)) | None => {}
     }
     let declaration = ResourceDeclaration::new(kind, name, attributes.clone());
-    let common =
-        CommonAttributes { name: name.to_owned(), place, needs: Vec::new(), declaration: Arc::new(declaration) };
+    let common = CommonAttributes::new(declaration, place);
     Ok(Arc::new(Recalled { common, wanted }))
 }
 

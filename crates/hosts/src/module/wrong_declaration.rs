@@ -107,8 +107,7 @@ pub struct WrongResource {
 
 impl WrongResource {
     pub fn new(declaration: ResourceDeclaration, place: Option<Place>) -> WrongResource {
-        let name = declaration.name.clone();
-        WrongResource { common: CommonAttributes { name, place, needs: Vec::new(), declaration: declaration.into() } }
+        WrongResource { common: CommonAttributes::new(declaration, place) }
     }
 }
 

@@ -11,6 +11,7 @@ use crate::resource::node_memory::{PendingTrigger, RememberedTrigger};
 use crate::resource::path::{ContentDetail, PathState, PathType, parent_folder, request_path};
 use crate::resource::services::service::{self, UnitState, find_template};
 use crate::resource::services::service_files::{ChangedPath, ServiceFiles, find_top_entry, list_changed_settings};
+use crate::resource::services::wanted_states::find_wanted_states;
 use crate::resource::services::{unit::find_unit_of_path, unit_change};
 use crate::resource::{
     Effect, Facts, OperationVerb, RemovalTurn, Resource, ResourceId, ServiceStep, TriggerAction, build_resource,
@@ -286,7 +287,7 @@ fn list_services<'a>(
         let (id, unit) = (resource.id(), service::add_suffix(resource.name()));
         let Ok(state) = UnitState::read(facts, &unit) else { continue };
 
-        let running = resource.wanted().get("running").and_then(PlainValue::as_bool);
+        let running = find_wanted_states(&**resource).running;
         let may_run = running.unwrap_or(state.is_up() || state.active == "failed" || state.load == "not-found");
         if may_run && (is_selected || state.is_up()) && RESTARTED_SUFFIXES.iter().any(|suffix| unit.ends_with(suffix)) {
             let (declarations, operations) = (Vec::new(), Vec::new());

@@ -54,7 +54,7 @@ pub use crate::resource::{
     ServiceStep, TriggerAction, Undo, UndoLimit, UserAttributes, find_health_settings, find_user_attributes,
     is_access_unit, is_edit, node_memory, removal, secret_content, to_user_id,
 };
-pub use crate::resource::{Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
+pub use crate::resource::{Choice, Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;
 pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
 pub use environment_rollout::EnvironmentRollout;

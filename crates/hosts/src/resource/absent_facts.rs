@@ -9,36 +9,32 @@ use std::sync::Arc;
 /// resources themselves.
 pub fn add_absent_facts(facts: &mut Facts, resources: &[Arc<dyn Resource>]) {
     // The first request of a resource is about its own path.
-    let own: BTreeSet<String> =
+    let own_paths: BTreeSet<String> =
         resources.iter().filter_map(|resource| find_requested_path(resource.requests().first()?)).collect();
     let requests: Vec<FactRequest> = resources.iter().flat_map(|resource| resource.requests()).collect();
-    let around: BTreeSet<String> =
+    let parents: BTreeSet<String> =
         requests.iter().filter_map(find_requested_path).map(|path| parent_folder(&path).to_owned()).collect();
-    // A program uses the values of its files.
+
+    // An `in_force` check is assumed to pass: the program uses the values that its files give it.
     for resource in resources.iter().filter(|resource| resource.kind() == "in_force") {
         resource.simulate(facts);
     }
+
     for request in requests {
-        if facts.get(&request).is_none() {
-            let stands =
-                find_requested_path(&request).is_some_and(|path| around.contains(&path) && !own.contains(&path));
-            let fields = if stands { build_folder_fields() } else { build_absent_fields(&request, &facts.family) };
-            facts.insert(request, FactAnswer::Known(fields));
-        }
+        let is_folder =
+            find_requested_path(&request).is_some_and(|path| parents.contains(&path) && !own_paths.contains(&path));
+        let fields = if is_folder { build_folder_fields() } else { build_absent_fields(&request, &facts.family) };
+        facts.answers.entry(request).or_insert(FactAnswer::Known(fields));
     }
 }
 
 fn find_requested_path(request: &FactRequest) -> Option<String> {
-    request.args.first().filter(|_| request.kind == "path").cloned()
+    if request.kind == "path" { request.args.first().cloned() } else { None }
 }
 
 fn build_folder_fields() -> FactFields {
     let access = [("mode", "0755"), ("uid", "0"), ("gid", "0"), ("owner", "root"), ("group", "root")];
-    let mut fields = FactFields::from_pairs(access);
-    for (name, value) in [("type", "directory"), ("me_uid", "0"), ("me_gid", "0")] {
-        fields.set(name, value);
-    }
-    fields
+    FactFields::from_pairs(access.into_iter().chain([("type", "directory"), ("me_uid", "0"), ("me_gid", "0")]))
 }
 
 fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {

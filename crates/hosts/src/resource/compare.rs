@@ -1,4 +1,5 @@
-//! Compares all resources of a module with the facts, in order.
+//! Compares all resources of a module with the facts of a node, in order, and returns the changes. The changes of several
+//! packages are joined into a transaction, which is one call of the package tool.
 
 use crate::resource::packages::package::{adds_repository, to_package_id};
 use crate::resource::packages::package_source;
@@ -9,6 +10,7 @@ use crate::resource::shared::{
     ChangeNote, Creation, Effect, Facts, FoundFile, OperationVerb, PackageTool, PathClaim, PlannedEffects, Reach,
     ReplacedFile, Resource, ResourceChange, ResourceId, find_kind, path,
 };
+use indexmap::IndexSet;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};
@@ -18,10 +20,11 @@ use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};
 pub struct PlannedChange {
     /// The indexes of the compared resources.
     pub resources: Vec<usize>,
-    /// The index of the resource at whose turn the change runs. That is its first resource, unless it has moved ahead.
+    /// The index of the resource at whose position the change runs. That is its first resource, unless the change has moved
+    /// ahead.
     pub turn: usize,
     pub change: ResourceChange,
-    /// Those of them that count as made by suil afterwards.
+    /// The resources that the node will list as created by suil.
     pub created: Vec<ResourceId>,
 }
 
@@ -42,10 +45,11 @@ pub fn plan_changes(
     let mut expected = effects.expected.take();
     let mut problems = Problems::new();
     let mut planned = ChangeList::default();
-    let mut owners: BTreeMap<String, Vec<Arc<dyn Resource>>> = BTreeMap::new();
+
+    let mut owners_by_path: BTreeMap<String, Vec<Arc<dyn Resource>>> = BTreeMap::new();
     for resource in resources.iter().chain(&effects.settled) {
         if let Some((path, _)) = resource.claim() {
-            owners.entry(path.to_owned()).or_default().push(resource.clone());
+            owners_by_path.entry(path.to_owned()).or_default().push(resource.clone());
         }
     }
 
@@ -62,21 +66,26 @@ pub fn plan_changes(
             effects.follows_command |= !resource.triggers().is_empty() && resource.id().is_program();
             continue;
         }
-        let owners = resource.claim().and_then(|(path, _)| owners.get(path));
+        let owners = resource.claim().and_then(|(path, _)| owners_by_path.get(path));
         cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice));
-        effects.changed.insert(resource.id());
-        effects.may_have_side_effects |= resource.id().footprint().reach != Reach::Paths;
-        effects.follows_command |= resource.id().is_program();
-        effects.brought.extend(changes.iter().flat_map(|change| change.brings.iter().cloned()));
+
+        let id = resource.id();
+        effects.may_have_side_effects |= id.footprint().reach != Reach::Paths;
+        effects.follows_command |= id.is_program();
+        effects.changed.insert(id);
         effects.settled.push(resource.clone());
+
+        // The later resources are compared with the result of these changes.
         let after = expected.get_or_insert_with(|| found.clone());
         for effect in changes.iter().flat_map(|change| &change.brings) {
+            effects.brought.insert(effect.clone());
             if let Effect::Replaced(folder) = effect {
                 path::simulate_emptied_folder(after, folder);
             }
         }
         resource.simulate(after);
         resource.claim().iter().for_each(|(claimed, _)| path::forget_content(after, claimed));
+
         planned.add(index, resource.as_ref(), changes);
     }
     effects.expected = expected;
@@ -90,17 +99,15 @@ fn compare_resource(
     effects: &PlannedEffects,
     force: bool,
 ) -> Result<Vec<ResourceChange>, Problem> {
-    // Its facts are about a folder that is gone by then, or about a file that may be exchanged for another.
-    let is_lost = match resource.claim() {
+    // If an earlier operation replaces or fills the folder, the facts are outdated, so the resource is applied again.
+    let has_outdated_facts = match resource.claim() {
         Some((path, PathClaim::Access)) => effects.is_filled(path),
         Some((path, _)) => effects.is_replaced(path),
-        None => {
-            let is_of_files =
-                find_kind(resource.kind()).is_some_and(|kind| (kind.footprint)(resource.name()).reach == Reach::Paths);
-            effects.list_filled().any(|folder| is_of_files && resource.uses_path(folder))
-        }
+        None => effects
+            .list_filled()
+            .any(|folder| resource.id().footprint().reach == Reach::Paths && resource.uses_path(folder)),
     };
-    let mut changes = resource.compare(facts, effects, force || is_lost)?;
+    let mut changes = resource.compare(facts, effects, force || has_outdated_facts)?;
     changes.iter_mut().for_each(|change| ask_for_accounts(change, resource, effects));
     if let Some(first) = changes.first_mut() {
         first.judged_then =
@@ -123,8 +130,14 @@ pub fn find_coming_packages<'a>(
 #[derive(Default)]
 struct ChangeList {
     changes: Vec<PlannedChange>,
-    /// The transactions that may still grow: by kind, the position in `changes` and the parts.
-    transactions: BTreeMap<&'static str, (usize, Vec<ResourceChange>)>,
+    /// The transactions that may still grow, by the name of their kind or by [`REPOSITORY_PACKAGES`].
+    transactions: BTreeMap<&'static str, OpenTransaction>,
+}
+
+struct OpenTransaction {
+    /// Its index in [`ChangeList::changes`].
+    position: usize,
+    parts: Vec<ResourceChange>,
 }
 
 /// The changes of one resource whose kind joins them with others.
@@ -138,71 +151,70 @@ struct TransactionPart {
 impl ChangeList {
     /// Adds the changes of a resource, to an open transaction if they can be part of one.
     fn add(&mut self, index: usize, resource: &dyn Resource, changes: Vec<ResourceChange>) {
-        let planned = &mut self.changes;
-        let kind = find_kind(resource.kind());
-        let is_stated = kind.and_then(|kind| kind.removal).is_some_and(|rule| rule.creation == Creation::Stated);
-        // A resource of several files is not suil's if one of them existed.
-        let is_own_file = |file: &ReplacedFile| {
+        // suil has not created a resource of several files if one of the files existed.
+        let is_existing_file = |file: &ReplacedFile| {
             matches!(file.found, FoundFile::Size(_)) && resource.id().footprint().paths.contains(&file.path)
         };
-        let is_found = changes.iter().flat_map(|change| &change.replaces).any(is_own_file);
-        let list_created = |changes: &[ResourceChange]| -> Vec<ResourceId> {
-            let creates =
-                |change: &ResourceChange| if is_stated { change.creates } else { change.verb == OperationVerb::Create };
-            (!is_found && changes.iter().any(creates)).then(|| resource.id()).into_iter().collect()
-        };
-        let (batch, Some(join)) = (resource.kind(), kind.and_then(|kind| kind.join)) else {
+        let existed = changes.iter().flat_map(|change| &change.replaces).any(is_existing_file);
+        let find_created = |change: &ResourceChange| (!existed && is_creation(resource, change)).then(|| resource.id());
+
+        let Some(join) = find_kind(resource.kind()).and_then(|kind| kind.join) else {
             for change in changes {
-                let created = list_created(std::slice::from_ref(&change));
-                planned.push(PlannedChange { resources: vec![index], turn: index, change, created });
+                let created = Vec::from_iter(find_created(&change));
+                self.changes.push(PlannedChange { resources: vec![index], turn: index, change, created });
             }
             return;
         };
-        let part = TransactionPart { index, created: list_created(&changes), changes, join };
-        let packages = self.find_open_transaction(batch, resource);
+
+        let part =
+            TransactionPart { index, created: Vec::from_iter(changes.iter().find_map(find_created)), changes, join };
+        let packages = self.find_open_transaction(resource.kind(), resource).map(|open| open.position);
         if !changes_repositories(resource, &part.changes) {
-            self.add_to_transaction(batch, part, packages, self.changes.len());
-            return;
+            return self.add_to_transaction(resource.kind(), part, packages.is_some(), self.changes.len());
         }
 
         // A package that adds a repository comes before the other packages, and may itself need an earlier repository.
         // It shares a transaction only with a removal, because an older release package may conflict with it.
-        let is_installation = adds_source(&part.changes);
-        let shared = self.find_open_transaction(REPOSITORY_PACKAGES, resource).filter(|_| {
-            !is_installation || self.transactions.get(REPOSITORY_PACKAGES).is_some_and(|(_, parts)| !adds_source(parts))
-        });
-        let position = packages.unwrap_or(self.changes.len());
-        self.add_to_transaction(REPOSITORY_PACKAGES, part, shared, position);
+        let open = self.find_open_transaction(REPOSITORY_PACKAGES, resource);
+        let may_share = open.is_some_and(|open| !adds_source(&part.changes) || !adds_source(&open.parts));
+        self.add_to_transaction(REPOSITORY_PACKAGES, part, may_share, packages.unwrap_or(self.changes.len()));
     }
 
-    /// Returns the position of the transaction, if the resource may still become a part of it.
-    fn find_open_transaction(&self, batch: &str, resource: &dyn Resource) -> Option<usize> {
-        let (at, parts) = self.transactions.get(batch)?;
-        let must_follow = must_wait(resource, self.changes.iter().skip(at + 1)) || needs_new_package(resource, parts);
-        (!must_follow).then_some(*at)
+    /// Returns the transaction of this name, if the resource may still become a part of it.
+    fn find_open_transaction(&self, name: &str, resource: &dyn Resource) -> Option<&OpenTransaction> {
+        let open = self.transactions.get(name)?;
+        let later_changes = self.changes.iter().skip(open.position + 1);
+        (!must_wait(resource, later_changes) && !needs_new_package(resource, &open.parts)).then_some(open)
     }
 
-    /// Adds the changes of a resource to the transaction at `open`, or else begins a new one at `position`.
-    fn add_to_transaction(&mut self, batch: &'static str, part: TransactionPart, open: Option<usize>, position: usize) {
+    /// Adds a part to the open transaction if `may_share` is set. Otherwise it begins a new transaction at `position`.
+    fn add_to_transaction(&mut self, name: &'static str, part: TransactionPart, may_share: bool, position: usize) {
         let TransactionPart { index, changes, created, join } = part;
-        if let Some(earlier) = open.and_then(|at| self.changes.get_mut(at))
-            && let Some((_, parts)) = self.transactions.get_mut(batch)
+        if may_share
+            && let Some(open) = self.transactions.get_mut(name)
+            && let Some(planned) = self.changes.get_mut(open.position)
         {
-            parts.extend(changes);
-            earlier.resources.push(index);
-            earlier.created.extend(created);
-            earlier.change = join(parts);
+            open.parts.extend(changes);
+            planned.resources.push(index);
+            planned.created.extend(created);
+            planned.change = join(&open.parts);
             return;
         }
 
-        for (at, _) in self.transactions.values_mut().filter(|(at, _)| *at >= position) {
-            *at += 1;
+        for open in self.transactions.values_mut().filter(|open| open.position >= position) {
+            open.position += 1;
         }
         let change = if let [change] = changes.as_slice() { change.clone() } else { join(&changes) };
-        self.transactions.insert(batch, (position, changes));
+        self.transactions.insert(name, OpenTransaction { position, parts: changes });
         let turn = self.changes.get(position).map_or(index, |overtaken| overtaken.turn);
         self.changes.insert(position, PlannedChange { resources: vec![index], turn, change, created });
     }
+}
+
+fn is_creation(resource: &dyn Resource, change: &ResourceChange) -> bool {
+    let rule = find_kind(resource.kind()).and_then(|kind| kind.removal);
+    let is_stated = rule.is_some_and(|rule| rule.creation == Creation::Stated);
+    if is_stated { change.creates } else { change.verb == OperationVerb::Create }
 }
 
 /// The name of the transaction for packages such as `epel-release`.
@@ -220,8 +232,8 @@ fn changes_repositories(resource: &dyn Resource, changes: &[ResourceChange]) -> 
 
 /// True if a resource must come after these changes: it needs one of them, or they change the package repositories or
 /// write its package file.
-fn must_wait<'a>(resource: &dyn Resource, between: impl Iterator<Item = &'a PlannedChange>) -> bool {
-    let sources = |brought: &Effect| match brought {
+fn must_wait<'a>(resource: &dyn Resource, mut between: impl Iterator<Item = &'a PlannedChange>) -> bool {
+    let affects_sources = |brought: &Effect| match brought {
         Effect::Repository(_) => true,
         Effect::Path(path) => {
             PackageTool::ALL.iter().flat_map(|tool| tool.rules().settings).any(|root| path.starts_with(root))
@@ -229,8 +241,7 @@ fn must_wait<'a>(resource: &dyn Resource, between: impl Iterator<Item = &'a Plan
         }
         _ => false,
     };
-    let needs = !resource.needs().is_empty();
-    between.into_iter().any(|planned| needs || planned.change.brings.iter().any(sources))
+    between.any(|planned| !resource.needs().is_empty() || planned.change.brings.iter().any(affects_sources))
 }
 
 /// True if a resource needs a package that these changes install. That package may add its repository.
@@ -248,15 +259,12 @@ pub fn sort_resources(resources: &[Arc<dyn Resource>]) -> Result<Vec<Arc<dyn Res
     Ok(sort_indexes(resources)?.into_iter().filter_map(|index| resources.get(index).cloned()).collect())
 }
 
-/// The order of the list, with the resources that another one needs before it.
+/// Returns the indexes in the order of the list, except that a resource comes after the resources that it needs.
 fn sort_indexes(resources: &[Arc<dyn Resource>]) -> Result<Vec<usize>> {
-    let by_id: BTreeMap<ResourceId, usize> =
-        resources.iter().enumerate().map(|(i, resource)| (resource.id(), i)).collect_map();
-    let mut walk = ResourceSorter { resources, by_id, done: BTreeSet::new(), path: Vec::new(), order: Vec::new() };
-    for index in 0..resources.len() {
-        walk.visit(index)?;
-    }
-    Ok(walk.order)
+    let by_id = resources.iter().enumerate().map(|(index, resource)| (resource.id(), index)).collect_map();
+    let mut sorter = ResourceSorter { resources, by_id, path: Vec::new(), order: IndexSet::new() };
+    (0..resources.len()).try_for_each(|index| sorter.visit(index))?;
+    Ok(Vec::from_iter(sorter.order))
 }
 
 /// The problem of resources that each need the next one, while the last needs the first.
@@ -272,23 +280,25 @@ pub fn explain_cycle<'a>(resources: impl Iterator<Item = &'a Arc<dyn Resource>>)
     problem
 }
 
+/// A depth-first search through `needs`.
 struct ResourceSorter<'a> {
     resources: &'a [Arc<dyn Resource>],
     by_id: BTreeMap<ResourceId, usize>,
-    done: BTreeSet<usize>,
+    /// The resources that are being visited, each needed by the one before it.
     path: Vec<usize>,
-    order: Vec<usize>,
+    order: IndexSet<usize>,
 }
 
 impl ResourceSorter<'_> {
     fn visit(&mut self, index: usize) -> Result<()> {
-        if self.done.contains(&index) {
+        if self.order.contains(&index) {
             return Ok(());
         }
         let Some(resource) = self.resources.get(index) else { return Ok(()) };
         if let Some(start) = self.path.iter().position(|on| *on == index) {
             return Err(explain_cycle(self.path.iter().skip(start).filter_map(|at| self.resources.get(*at))).into());
         }
+
         self.path.push(index);
         for need in resource.needs() {
             if let Some(first) = self.by_id.get(&need).copied() {
@@ -296,8 +306,7 @@ impl ResourceSorter<'_> {
             }
         }
         self.path.pop();
-        self.done.insert(index);
-        self.order.push(index);
+        self.order.insert(index);
         Ok(())
     }
 }

@@ -79,7 +79,7 @@ const fn list_kind_names() -> [&'static str; TABLE.len()] {
     names
 }
 
-/// True for a setting of the machine that always has some value, unless one of the `declared` resources gives it another one.
+/// True for a setting that a machine always has, such as its time zone, unless one of the `declared` resources now sets it.
 pub fn is_machine_setting(id: &ResourceId, declared: &[Arc<dyn Resource>]) -> bool {
     let exists_once = [hostname::KIND.name, timezone::KIND.name, locale::KIND.name].contains(&id.kind());
     id.kind() == alternative::KIND.name || exists_once && declared.iter().all(|resource| resource.kind() != id.kind())

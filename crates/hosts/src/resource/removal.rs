@@ -1,4 +1,5 @@
-//! The entries of resources in the node's list, and the resources that remove them.
+//! Each node keeps a list of the resources that suil manages on it. This file gives the entry of a resource in that list, and
+//! builds the resource that removes an entry once the data no longer declares it.
 
 use crate::resource::kinds::TABLE;
 use crate::resource::shared::*;
@@ -8,7 +9,8 @@ pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
     find_kind(resource.kind())?.removal.map(|_| resource.list_entry())
 }
 
-/// The path or account by which the node sees that a resource exists already, because an earlier operation has brought it.
+/// The path or account that the node looks for right before it creates a resource. If it is there, an earlier operation has
+/// brought the resource, and the list records it as found instead of created.
 pub fn find_trace(resource: &dyn Resource) -> Option<String> {
     match find_kind(resource.kind())?.removal?.turn {
         RemovalTurn::Users => Some(format!("passwd:{}", resource.name())),
@@ -31,11 +33,11 @@ pub fn to_normal_entry(resource: &dyn Resource) -> ResourceId {
 pub struct Removal {
     pub resource: Arc<dyn Resource>,
     pub rule: RemovalRule,
-    /// Its place among all removals.
+    /// The key by which removals are sorted: the turn, then the position of the kind in the table.
     pub rank: (RemovalTurn, usize),
 }
 
-/// Returns the removal of an entry. `None` for the entries of parts and contents, and for what is never removed.
+/// Returns `None` for an entry that is no resource, such as a group membership, and for what is never removed.
 pub fn build_removal(id: &ResourceId) -> Option<Removal> {
     let (position, kind) = TABLE.iter().enumerate().find(|(_, kind)| kind.name == id.kind())?;
     let rule = kind.removal?;

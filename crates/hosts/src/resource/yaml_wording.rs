@@ -14,14 +14,14 @@ pub fn spell_for_yaml(problem: &mut Problem) {
     }
 }
 
-fn spell_assignment(found: &Captures<'_>) -> String {
-    let name = &found[1];
+fn spell_assignment(captures: &Captures<'_>) -> String {
+    let name = &captures[1];
     // `dialect` is an option of templates, so no kind lists it.
     if name != "dialect" && !TABLE.iter().any(|kind| kind.attribute_names().any(|known| known == name)) {
-        return found[0].to_owned();
+        return captures[0].to_owned();
     }
 
-    let value = match found.get(2).or(found.get(3)).map_or("", |value| value.as_str()) {
+    let value = match captures.get(2).or(captures.get(3)).map_or("", |value| value.as_str()) {
         "True" => "yes",
         "False" => "no",
         other => other,

@@ -14,7 +14,7 @@ use crate::resource::{
 };
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
-use suil_base::core::{PlainValue, shell};
+use suil_base::core::shell;
 
 /// The path into which a `file`, a `unit` or an edit writes a secret. Other kinds choose the modes of their files themselves.
 pub fn find_secret_file(resource: &dyn Resource) -> Option<&str> {
@@ -135,8 +135,8 @@ impl DesiredState {
 
 /// Gives the file its mode before it gets the secret, for a plan that would set the mode only later.
 fn set_mode_first(change: &mut ResourceChange, path: &str, with_mode: &dyn Resource) {
-    if let Some(mode) = with_mode.wanted().get("mode").and_then(PlainValue::as_str) {
-        change.preparation += &(shell::join(["set_mode_if_present", path, mode]) + "\n");
+    if let Some(mode) = with_mode.wanted_path().mode {
+        change.preparation += &(shell::join(["set_mode_if_present", path, &mode.to_string()]) + "\n");
     }
 }
 

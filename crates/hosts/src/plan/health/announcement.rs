@@ -2,8 +2,8 @@
 
 use super::{HealthChecks, HealthReading, RunningServices, UnitCondition, UnitHealth, shorten_unit};
 use crate::plan::{DesiredState, FIREWALLS, NodePlan, Operation, ServiceStep};
+use crate::resource::services::wanted_states::find_wanted_states;
 use std::collections::BTreeSet;
-use suil_base::core::PlainValue;
 
 /// A command that names a service may stop it only if it also has one of these words.
 const STOP_WORDS: [&str; 9] = ["stop", "disable", "mask", "kill", "pkill", "killall", "quit", "shutdown", "down"];
@@ -46,7 +46,7 @@ impl DesiredState {
         let mut services = BTreeSet::new();
         for resource in self.resources() {
             let units = resource.id().footprint().units;
-            if !units.is_empty() && resource.wanted().get("running") == Some(&PlainValue::Bool(true)) {
+            if !units.is_empty() && find_wanted_states(&**resource).running == Some(true) {
                 services.extend(units.iter().map(|unit| shorten_unit(unit).to_owned()));
             }
         }

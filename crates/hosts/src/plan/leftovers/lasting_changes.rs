@@ -5,6 +5,7 @@ use super::service_settings::SETTING_REASON;
 use super::staying_data::StayingData;
 use super::{Leftover, LeftoverReport, Leftovers};
 use crate::resource::access_paths::is_access_path;
+use crate::resource::files::replaced_edit::is_replaced_by;
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::shared_content::is_crontab;
 use crate::resource::kinds::is_machine_setting;
@@ -74,7 +75,7 @@ impl LastingChanges {
             let has_left = !subjects.contains(edit.id.as_str());
             let mut candidates = new_edits.iter().filter(|new| has_left || new.name() == edit.id.name());
 
-            let is_replaced = candidates.any(|new| edit.is_replaced_by(&***new));
+            let is_replaced = candidates.any(|new| is_replaced_by(edit, &***new));
             if is_replaced || has_left {
                 changes.edits.insert(edit.id.clone(), Some(RememberedEdit::clone(edit)));
                 changes.replaced_edits.extend(is_replaced.then(|| edit.id.clone()));

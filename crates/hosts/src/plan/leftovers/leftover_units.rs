@@ -4,6 +4,7 @@ use super::{Leftover, Leftovers};
 use crate::resource::node_memory::ManagedList;
 use crate::resource::services::service::{self, BOOT_ENTRY, REVIVAL_ENTRY, ServiceStates, UnitState, build_service};
 use crate::resource::services::unit;
+use crate::resource::services::wanted_states::find_wanted_states;
 use crate::resource::{FactRequest, Facts, RemovalTurn, Resource, ResourceId, is_access_unit};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -29,8 +30,8 @@ impl Leftovers {
     /// `resources` are all that the data has for the node.
     pub fn list_dropped_boot_links(&self, list: &ManagedList, resources: &[Arc<dyn Resource>]) -> DroppedBootLinks {
         let decides = |resource: &&Arc<dyn Resource>| {
-            resource.kind() != service::KIND.name
-                || ["enabled", "masked"].iter().any(|key| resource.wanted().get(key).is_some())
+            let states = find_wanted_states(&***resource);
+            resource.kind() != service::KIND.name || states.enabled.is_some() || states.masked.is_some()
         };
         let decided: BTreeSet<String> =
             resources.iter().filter(decides).flat_map(|one| one.id().footprint().units).collect();

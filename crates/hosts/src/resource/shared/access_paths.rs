@@ -7,13 +7,13 @@ use super::path;
 pub fn is_access_path(path: &str) -> bool {
     is_home_path(path)
         || FILES.contains(&path)
-        || ROOTS.iter().any(|root| path::is_below(path, root))
-        || BEGINNINGS.iter().any(|beginning| path.starts_with(beginning))
+        || FOLDERS.iter().any(|root| path::is_below(path, root))
+        || UNIT_PREFIXES.iter().any(|beginning| path.starts_with(beginning))
 }
 
 /// True for a folder if a change of its content may cut suil's own access.
 pub fn contains_access_path(folder: &str) -> bool {
-    is_access_path(folder) || ROOTS.iter().any(|root| path::is_below(root, folder))
+    is_access_path(folder) || FOLDERS.iter().any(|root| path::is_below(root, folder))
 }
 
 /// True for the rules that the service `nftables` loads, and for the drop-in of the module `firewall`. Without the rules it
@@ -23,8 +23,8 @@ pub fn is_firewall_file(path: &str) -> bool {
         .contains(&path)
 }
 
-/// Folders that count together with their whole content.
-const ROOTS: &[&str] = &[
+/// A change of one of these folders, or of anything in it, may cut the access.
+const FOLDERS: &[&str] = &[
     "/etc/ssh",
     "/etc/dropbear",
     "/etc/sudoers.d",
@@ -79,8 +79,8 @@ const FILES: &[&str] = &[
     "/etc/sysconfig/sshd",
 ];
 
-/// Unit files, and their folders.
-const BEGINNINGS: &[&str] = &[
+/// The beginnings of the paths of unit files and of their drop-in folders.
+const UNIT_PREFIXES: &[&str] = &[
     "/etc/systemd/system/ssh",
     "/etc/systemd/system/dropbear",
     "/etc/systemd/system/systemd-networkd",

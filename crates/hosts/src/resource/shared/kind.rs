@@ -26,7 +26,8 @@ pub struct ResourceKind {
     pub tools: &'static [&'static str],
     pub failure: FailedChange,
     pub undo: UndoRule,
-    /// `None` if it is not in the node's list, and so is neither named nor removed after it has left the data.
+    /// `None` if the node's list of managed resources does not record this kind. suil then neither reports nor removes such a
+    /// resource after it has left the data.
     pub removal: Option<RemovalRule>,
     pub mount_order: MountOrder,
 }
@@ -36,7 +37,8 @@ impl ResourceKind {
         self.attributes.iter().map(|attribute| attribute.name)
     }
 
-    /// If so, `source` and `template` are other ways to set `content`. For other kinds, `source` is an ordinary attribute.
+    /// True if the kind has `content`. Then `source` and `template` are other ways to set it; for other kinds, `source` is an
+    /// ordinary attribute.
     pub fn has_content(&self) -> bool {
         self.attribute_names().any(|name| name == "content")
     }
@@ -82,7 +84,7 @@ pub enum Reach {
     Unit(String),
     /// Accounts and the network, through a tool of the system.
     Node,
-    /// The same through a program of the user. The network is watched even if the plan shows no risk.
+    /// Anything, through a command of the user. The network is watched even if the plan shows no risk.
     Program,
 }
 
@@ -105,22 +107,22 @@ impl Footprint {
 
     /// A path that a tool of the system changes. A name that is no path has none.
     pub fn of_tool(name: &str) -> Footprint {
-        Footprint { paths: name.starts_with('/').then(|| name.to_owned()).into_iter().collect(), ..Footprint::NODE }
+        Footprint { paths: Vec::from_iter(name.starts_with('/').then(|| name.to_owned())), ..Footprint::NODE }
     }
 }
 
 /// The state after a change has failed. Unless it is partial, the change triggers nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FailedChange {
-    /// The earlier one, because a single last step makes the change, or the change restores it by itself.
+    /// The node is as before, because a single last step makes the change, or because the change cleans up after itself.
     Unchanged,
-    /// The earlier one, because the node restores it from the journal.
+    /// The node restores the earlier state from its undo journal.
     Restored,
     /// A part of the change may be done.
     Partial,
 }
 
-/// The reason for which a mount that moves to an earlier place takes a resource along.
+/// A mount may be moved to an earlier position in the plan. This says why a resource must then move with it, to stay before it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum MountOrder {
     /// It makes a device, which any mount may use.
@@ -158,16 +160,16 @@ pub fn build_absent<const N: usize>(kind: &str, name: &str, attributes: [(&str, 
     build_resource(kind, name, &attributes, None, None)
 }
 
-/// The changes after which a resource counts as made by suil. `--prune` removes no others.
+/// How suil recognises that a change creates its resource. `--prune` removes only resources that suil has created.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Creation {
-    /// Those with the verb "create".
+    /// The change has the verb "create".
     ByVerb,
-    /// Those that set [`ResourceChange::creates`].
+    /// The change sets [`ResourceChange::creates`].
     Stated,
 }
 
-/// The order of removals. Within a turn, it is that of the table of kinds.
+/// The order of removals. Removals with the same turn follow the order of the table of kinds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RemovalTurn {
     Timers,
@@ -208,6 +210,6 @@ pub enum RemovalGuard {
     Entries,
     /// Its removal refuses, with this reason, because of something that is not in the data.
     Refusal(&'static str),
-    /// It is only named, with this reason.
+    /// It is never removed. The plan only reports it, with this reason.
     Always(&'static str),
 }

@@ -65,7 +65,9 @@ pub use node_text::private_lines::{cover_possible_secrets, is_open_file, is_read
 pub use optional_traits::{AccountRules, CheckoutRules, PartRules, ScopeRules, TriggerRules};
 pub use public_key::parse_public_key;
 pub use resource_id::ResourceId;
-pub use resource_trait::{Declared, DriftAdvice, PathClaim, Resource, ResourceTrigger, TriggerAction, is_stock_place};
+pub use resource_trait::{
+    Declared, DriftAdvice, PathClaim, Resource, ResourceTrigger, TriggerAction, WantedPath, is_stock_place,
+};
 pub use suil_macros::{Attributes, Choice, Fields, Wanted};
 
 // They are in the signatures that every kind implements.

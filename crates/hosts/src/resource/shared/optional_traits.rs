@@ -45,7 +45,7 @@ pub trait AccountRules {
         Vec::new()
     }
 
-    /// The parts that it has on the node and that its own attributes do not name.
+    /// Its parts on the node that its own attributes do not name, such as the SSH keys and further groups of a user.
     fn list_parts(&self, _facts: &Facts) -> Vec<ResourceId> {
         Vec::new()
     }
@@ -83,9 +83,10 @@ pub trait PartRules {
     }
 }
 
-/// A resource with a second entry in the node's list. See [`Resource::as_scoped`].
+/// A resource that has a second entry in the node's list of managed resources, such as the address of a download. See
+/// [`Resource::as_scoped`].
 pub trait ScopeRules {
-    /// A second entry in the list, for an attribute whose change the node itself cannot show.
+    /// The second entry. It records an attribute whose earlier value cannot be read from the node itself.
     fn scope_entry(&self) -> Option<ResourceId>;
 
     /// For the removal of such an entry: the same removal, but without what the resources in the data need. `None` for the

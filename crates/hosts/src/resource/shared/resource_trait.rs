@@ -1,8 +1,9 @@
 //! The traits that every resource implements.
 
 use super::{
-    AccountRules, CheckoutRules, CommonAttributes, FactRequest, Facts, LastingDifference, PartRules, PlannedEffects,
-    PublicSecret, ResourceChange, ResourceDeclaration, ResourceId, ScopeRules, TriggerRules, find_kind, path,
+    AccountRules, CheckoutRules, Choice, CommonAttributes, FactRequest, Facts, LastingDifference, Mode, Ownership,
+    PartRules, PlannedEffects, PublicSecret, ResourceChange, ResourceDeclaration, ResourceId, ScopeRules, TriggerRules,
+    find_kind, path,
 };
 use std::any::Any;
 use std::sync::Arc;
@@ -82,6 +83,12 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         None
     }
 
+    /// What it wants for its path. The default has only the declared `owner` and `group`.
+    fn wanted_path(&self) -> WantedPath {
+        let Ownership { owner, group } = self.declaration().read_ownership();
+        WantedPath { owner, group, ..WantedPath::default() }
+    }
+
     /// Changes `facts` to what a run would find after this resource's changes. Tests of modules plan with the result,
     /// which must need no changes.
     fn simulate(&self, facts: &mut Facts);
@@ -91,8 +98,8 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         find_kind(self.kind()).map(|kind| kind.tools.to_vec()).unwrap_or_default()
     }
 
-    /// The resource that keeps the owner, group and mode of an existing file unless the data gives them; `None` if that is no
-    /// difference.
+    /// A variant of this resource that leaves the owner, group and mode of an existing file alone unless the data sets them.
+    /// `None` if the resource already behaves like that.
     fn spare_existing_access(&self) -> Option<Arc<dyn Resource>> {
         None
     }
@@ -102,7 +109,7 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// A warning about the node that no change of it removes. The plan gives it its place.
+    /// A warning about something on the node that the changes of this resource do not repair. The plan adds the place.
     fn warn(&self, _facts: &Facts) -> Option<Problem> {
         None
     }
@@ -122,16 +129,16 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
     }
 
-    /// Its entry in the node's list, from which [`super::RemovalRule::build`] can build its removal.
+    /// Its entry in the node's list of managed resources, from which [`super::RemovalRule::build`] can build its removal.
     fn list_entry(&self) -> ResourceId {
         self.id()
     }
 
     /// The resources that it belongs to, such as its owner. They are not removed while it is in the data.
     fn list_dependencies(&self) -> Vec<ResourceId> {
-        let wanted = self.wanted();
-        let find = |kind, key| Some(ResourceId::new(kind, wanted.get(key)?.as_str()?));
-        find("user", "owner").into_iter().chain(find("group", "group")).collect()
+        let WantedPath { owner, group, .. } = self.wanted_path();
+        let owner = owner.map(|name| ResourceId::new("user", &name));
+        owner.into_iter().chain(group.map(|name| ResourceId::new("group", &name))).collect()
     }
 
     /// True if it needs `folder`, or something in it.
@@ -140,7 +147,7 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
     }
 
     /// Advice for a change that is still needed after a run. `is_done`: the run has performed it.
-    fn explain_drift(&self, _rest: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
+    fn explain_drift(&self, _remaining: &ResourceChange, _node: &str, _is_done: bool) -> Option<DriftAdvice> {
         None
     }
 
@@ -198,6 +205,18 @@ pub struct DriftAdvice {
     pub help: Advice,
 }
 
+/// What a resource wants for its path. A value that it does not manage is `None`.
+#[derive(Default)]
+pub struct WantedPath {
+    pub owner: Option<String>,
+    pub group: Option<String>,
+    pub mode: Option<Mode>,
+    /// True if the three values also apply to everything in the folder.
+    pub is_recursive: bool,
+    /// True for a file that must exist, but whose digest the data does not decide.
+    pub accepts_any_content: bool,
+}
+
 /// Which part of a path a resource owns.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum PathClaim {
@@ -217,7 +236,7 @@ pub struct ResourceTrigger {
 }
 
 /// In order of weight: a restart includes a reload.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, serde::Serialize, serde::Deserialize)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Choice, serde::Serialize, serde::Deserialize)]
 #[serde(rename_all = "lowercase")]
 pub enum TriggerAction {
     Reload,

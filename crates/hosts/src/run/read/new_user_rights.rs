@@ -7,7 +7,7 @@ use crate::plan::{
 };
 use std::collections::BTreeMap;
 use std::time::Duration;
-use suil_base::core::{PlainValue, shell};
+use suil_base::core::shell;
 
 const LIMIT: Duration = Duration::from_secs(120);
 
@@ -63,6 +63,5 @@ pub(crate) async fn find_inherited_files(
 }
 
 fn gives_path_to(resource: &dyn Resource, path: &str, user: &str) -> bool {
-    let owner = resource.declaration().attributes.get("owner").and_then(PlainValue::as_str);
-    owner == Some(user) && is_below(path, resource.name())
+    is_below(path, resource.name()) && resource.declaration().read_ownership().owner.as_deref() == Some(user)
 }

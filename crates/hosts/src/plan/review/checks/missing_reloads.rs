@@ -7,12 +7,11 @@ use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::resource::services::service::{self, UnitState};
 use crate::resource::services::unit::{self, find_unit_of_path, find_unit_path};
 use crate::resource::services::unit_change::is_oneshot;
+use crate::resource::services::wanted_states::{find_wanted_states, has_implied_states};
 use crate::resource::{Resource, ResourceId, ServiceStep};
 use crate::rules::Rule;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::{PlainValue, Problem};
-
-const STATES: [&str; 3] = ["running", "enabled", "masked"];
 
 pub(super) fn check_restarts(input: &ReviewInput<'_>) -> Vec<Concern> {
     let mut by_service: BTreeMap<&ResourceId, Vec<&UnsettledRestart>> = BTreeMap::new();
@@ -31,7 +30,7 @@ pub(super) fn check_restarts(input: &ReviewInput<'_>) -> Vec<Concern> {
 
         let mut references = Vec::from_iter(restarts.iter().map(|restart| format_reference(&restart.cause)));
         references.dedup();
-        let is_bare = input.desired.resources().any(|one| one.id() == *service && one.wanted().get("bare").is_some());
+        let is_bare = input.desired.resources().any(|one| one.id() == *service && has_implied_states(&**one));
         let states = if is_bare { "lines `running: yes`, `enabled: yes` and" } else { "line" };
         let help = format!(
             "give `{service}` the {states} `restart_on: [{}]`, or `restart_on: []` if you restart it yourself",
@@ -51,7 +50,7 @@ fn format_reference(cause: &ResourceId) -> String {
 /// would never start.
 pub(super) fn check_stateless_services(input: &ReviewInput<'_>) -> Vec<Concern> {
     let memory = NodeMemory::read(input.facts);
-    let has_state = |service: &dyn Resource| STATES.iter().any(|key| service.wanted().get(key).is_some());
+    let has_state = |service: &dyn Resource| !find_wanted_states(service).is_empty();
     let services = Vec::from_iter(input.desired.resources().filter(|one| one.kind() == service::KIND.name));
     let decided = BTreeSet::from_iter(services.iter().filter(|one| has_state(one.as_ref())).map(|one| one.id()));
 
@@ -121,7 +120,7 @@ pub(super) fn check_bare_services(input: &ReviewInput<'_>) -> Vec<Concern> {
     let services = input.desired.resources().filter(|resource| resource.kind() == service::KIND.name);
 
     let mut concerns = Vec::new();
-    for service in services.filter(|service| service.wanted().get("bare").is_some()) {
+    for service in services.filter(|service| has_implied_states(&***service)) {
         let mut own = input.plan.operations.iter().filter(|operation| operation.resources.contains(&service.id()));
         let starts = own.any(|one| one.triggered_by.is_empty() && one.change.action.has_service_step(&turns_on));
 

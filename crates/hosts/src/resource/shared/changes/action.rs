@@ -109,14 +109,16 @@ impl OperationAction {
     }
 
     pub fn to_script(&self) -> String {
-        let call = |function, args: Vec<&str>| shell::join([function].into_iter().chain(args)) + "\n";
+        let call = |function: &str, args: &[String]| {
+            shell::join([function].into_iter().chain(args.iter().map(String::as_str))) + "\n"
+        };
         match &self.code {
-            ActionCode::Call { function, args } => call(*function, args.iter().map(String::as_str).collect()),
+            ActionCode::Call { function, args } => call(function, args),
             ActionCode::WriteFile { path, access } => build_put_script(path, access, None, None),
             ActionCode::MakeDirectory { path, access } => format!("make_directory {} {access}\n", shell::quote(path)),
             ActionCode::Packages(transaction) => transaction.to_script(),
             ActionCode::PackageUpdates(excluded) => {
-                call("package_updates", excluded.iter().map(String::as_str).collect())
+                call("package_updates", excluded)
                     + "if reboot_why; then printf 'a restart is required: %s\\n' \"$reboot_reason\"; fi\n"
             }
             ActionCode::OutdatedServices => "restart_outdated_services\n".to_owned(),

@@ -73,9 +73,10 @@ pub struct ChangeTraits {
     pub outlives_connection: bool,
     /// True if it comes before all other operations of its node. It must need none of them.
     pub goes_first: bool,
-    /// True if it leaves all as it is for the resources that react to it.
+    /// True if the resources that react to this resource need not react to this change.
     pub triggers_nothing: bool,
-    /// True if only the node's memory calls for it. The check after a run does not read that again.
+    /// True if the change is needed only because of what the node remembers. The check after a run does not read the memory
+    /// again.
     pub follows_memory: bool,
     /// Set if it prepares the next version of a service, while the present version has to keep serving.
     pub before_switch: Option<SwitchPreparation>,
@@ -147,7 +148,7 @@ pub struct LastingDifference {
 /// How long an operation may take, and how often it is tried.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct OperationAttempts {
-    /// The limit of one attempt. `None`: that of the run.
+    /// The time limit of one attempt. `None` uses the limit of the run.
     pub timeout: Option<Duration>,
     /// The further attempts after a failure.
     pub retries: u32,
@@ -155,7 +156,7 @@ pub struct OperationAttempts {
     pub delay: Duration,
 }
 
-/// The guards of a change that may not be needed, which run right before it. If it is not, it triggers nothing.
+/// Tests that run on the node right before a change, and skip it if it is not needed. A skipped change triggers nothing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommandGuard {
     /// Ends the operation if the command is no longer needed, or if a guard gives no answer.
@@ -174,9 +175,6 @@ impl CommandGuard {
     pub fn only_if_restart_is_required() -> CommandGuard {
         CommandGuard::only_if("reboot_why", "no restart is required")
     }
-
-    /// A part of the node's message if a guard gave no answer.
-    pub const NOT_RUN: &str = "so the command was not run";
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]

@@ -12,7 +12,7 @@ pub enum Effect {
     Path(String),
     /// A folder gets files whose names are not known yet.
     Filled(String),
-    /// The same, and the folder loses all that it has.
+    /// A folder loses its content, and gets files whose names are not known yet.
     Replaced(String),
     /// A file gets a content that is not known yet.
     Unread(String),
@@ -35,8 +35,8 @@ pub struct PlannedEffects {
     pub brought: BTreeSet<Effect>,
     /// The ids of resources that change in this plan.
     pub changed: BTreeSet<ResourceId>,
-    /// Those resources in order, so that a later module is compared with their result: two modules may own a line each
-    /// in one file.
+    /// The changed resources in order, so that a later module is compared with their result: two modules may own a line each in
+    /// one file.
     pub settled: Vec<Arc<dyn Resource>>,
     /// True if one of them may change files that it does not name.
     pub may_have_side_effects: bool,
@@ -48,7 +48,7 @@ pub struct PlannedEffects {
     pub coming: BTreeSet<Effect>,
     /// The paths of all resources of the plan, whether they change or not.
     pub declared_paths: BTreeSet<String>,
-    /// Those resources.
+    /// All resources of the plan.
     pub declared: Arc<[Arc<dyn Resource>]>,
 }
 
@@ -84,10 +84,11 @@ impl PlannedEffects {
     /// True if a resource of the plan sets the mode of `path`.
     pub fn has_declared_mode(&self, path: &str) -> bool {
         self.declared.iter().any(|resource| {
-            let Some((own, _)) = resource.claim().filter(|(own, _)| is_below(path, own)) else { return false };
-            let wanted = resource.wanted();
-            let is_set = |key| wanted.get(key).is_some_and(|value| !value.is_null());
-            is_set("mode") && (own == path || is_set("recursive"))
+            let Some((claimed, _)) = resource.claim().filter(|(claimed, _)| is_below(path, claimed)) else {
+                return false;
+            };
+            let wanted = resource.wanted_path();
+            wanted.mode.is_some() && (claimed == path || wanted.is_recursive)
         })
     }
 
@@ -124,8 +125,9 @@ impl PlannedEffects {
             "/tmp/",
             "/usr/local/",
         ];
-        let is_own = path.rsplit('/').next().is_some_and(|name| name.split(['-', '.', '_']).any(|word| word == "suil"));
-        let is_of_packages = !is_own && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder));
+        let is_named_after_suil =
+            path.rsplit('/').next().is_some_and(|name| name.split(['-', '.', '_']).any(|word| word == "suil"));
+        let is_of_packages = !is_named_after_suil && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder));
         self.is_filled(path) || is_of_packages && self.any_new_package_but("")
     }
 }

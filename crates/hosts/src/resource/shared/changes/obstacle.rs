@@ -1,6 +1,7 @@
-//! Questions that a node is asked only once a plan has the operation, so that an idle plan costs nothing.
+//! An obstacle is something on a node that would make an operation fail, such as a missing owner. The node is asked about it
+//! only once a plan has that operation, so that an idle plan costs nothing.
 
-use crate::resource::shared::{Effect, OperationVerb, PlannedEffects, Reach, Resource, ResourceChange};
+use crate::resource::shared::{Effect, OperationVerb, Ownership, PlannedEffects, Reach, Resource, ResourceChange};
 use suil_base::core::shell;
 
 /// If the script prints anything, the operation would fail or have no effect, and suil refuses it with these lines.
@@ -29,22 +30,21 @@ pub(crate) fn ask_for_accounts(change: &mut ResourceChange, resource: &dyn Resou
         return;
     }
 
-    for (attribute, kind, database) in [("owner", "user", "passwd"), ("group", "group", "group")] {
-        let Some(name) = resource.declaration().attributes.get(attribute).and_then(|value| value.as_str()) else {
-            continue;
-        };
-        let is_set = change.diff.attributes.iter().any(|shown| shown.name == attribute);
+    let Ownership { owner, group } = resource.declaration().read_ownership();
+    for (name, attribute, kind, database) in [(owner, "owner", "user", "passwd"), (group, "group", "group", "group")] {
+        let Some(name) = name.as_deref() else { continue };
         let effect = if kind == "user" { Effect::User(name.to_owned()) } else { Effect::Group(name.to_owned()) };
-
         let is_known = name == "root" || name.bytes().all(|byte| byte.is_ascii_digit()) || effects.has(&effect);
+
         // A template's braces have a message of their own.
-        if is_set && !is_known && !name.contains("{{") && resource.id().footprint().reach == Reach::Paths {
+        if change.diff.has(attribute)
+            && !is_known
+            && !name.contains("{{")
+            && resource.id().footprint().reach == Reach::Paths
+        {
             let help = format!("declare `{kind} {name}` before it, or correct the name");
-            change.obstacles.push(Obstacle::new(
-                ["print_missing_account", database, name],
-                format!("its {attribute} `{name}` does not exist"),
-                help,
-            ));
+            let what = format!("its {attribute} `{name}` does not exist");
+            change.obstacles.push(Obstacle::new(["print_missing_account", database, name], what, help));
         }
     }
 }

@@ -1,4 +1,4 @@
-//! Originals: the copies that a node keeps of files of others, before suil first replaces or removes them.
+//! Before suil first replaces or removes a file that it did not write, the node keeps a copy, the "original".
 //!
 //! The node's list has an entry `original PATH` for each file that suil has written and that no other entry covers.
 //! `collector/files/originals.sh` makes the copies.
@@ -90,7 +90,7 @@ impl ReplacedFile {
 
 /// The files that suil has written, but did not create as resources.
 pub fn list_replaced_files(list: &ManagedList) -> impl Iterator<Item = &str> {
-    list.iter().filter(|(id, _)| id.kind() == ENTRY).map(|(id, _)| id.name())
+    list.list_kind(ENTRY).map(ResourceId::name)
 }
 
 /// The files that suil has made or has written before.

@@ -1,4 +1,4 @@
-//! The changes of several packages as one transaction.
+//! The changes of several packages as one transaction of the package tool, and the scripts that run, preview and undo it.
 
 use crate::resource::shared::*;
 use std::collections::BTreeMap;
@@ -118,13 +118,13 @@ impl PackageTransaction {
     /// The script that installs the removed packages again, and marks the earlier dependencies as such.
     pub fn build_undo_script(&self) -> Option<UndoScript> {
         let tool = self.tool.name();
-        let list = |is_listed: fn(&PackageStep) -> bool| -> Vec<&str> {
+        let list_names_if = |is_listed: fn(&PackageStep) -> bool| -> Vec<&str> {
             self.steps.iter().zip(self.list_names()).filter(|(step, _)| is_listed(step)).map(|(_, name)| name).collect()
         };
-        let removed = list(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
-        let dependencies = list(|step| step.was_dependency && step.action != PackageAction::Avoid);
+        let removed = list_names_if(|step| matches!(step.action, PackageAction::Remove | PackageAction::Purge));
+        let dependencies = list_names_if(|step| step.was_dependency && step.action != PackageAction::Avoid);
         if let Some(pruned) = &self.pruned {
-            let named = list(|step| step.title.is_some() && step.action == PackageAction::Remove);
+            let named = list_names_if(|step| step.title.is_some() && step.action == PackageAction::Remove);
             return Some(pruned.build_script(tool, &named, &removed, &dependencies));
         }
 

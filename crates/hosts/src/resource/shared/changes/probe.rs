@@ -44,13 +44,8 @@ impl Attributes for Probe {
 impl ProbeAttributes {
     /// The name of the first attribute that is given.
     pub fn find_given(&self) -> Option<&'static str> {
-        let given = [
-            self.target.port.is_some(),
-            self.target.path.is_some(),
-            self.url.is_some(),
-            self.run.is_some(),
-            self.status.is_some(),
-        ];
+        let ProbeAttributes { target: PortOrPath { port, path }, url, run, status } = self;
+        let given = [port.is_some(), path.is_some(), url.is_some(), run.is_some(), status.is_some()];
         Self::TABLE.iter().zip(given).find(|(_, is_given)| *is_given).map(|(attribute, _)| attribute.name)
     }
 

@@ -4,13 +4,9 @@ use suil_base::core::shell;
 
 /// The script that replaces `target` with the staged upload `$1`. `before` runs right before that.
 pub fn build_put_script(target: &str, access: &str, validate: Option<&str>, before: Option<&str>) -> String {
-    let mut script = build_staging_script();
-    if let Some(command) = validate {
-        script.push_str(&build_validation_script(target, command));
-    }
-    script.push_str(before.unwrap_or_default());
-    script.push_str(&format!("put_file \"$1\" {} {access}\n", shell::quote(target)));
-    script
+    let validation = validate.map(|command| build_validation_script(target, command)).unwrap_or_default();
+    let (staging, before) = (build_staging_script(), before.unwrap_or_default());
+    format!("{staging}{validation}{before}put_file \"$1\" {} {access}\n", shell::quote(target))
 }
 
 /// The first lines of a script with a staged upload. They make sure that the upload is removed, however the script

@@ -1,6 +1,7 @@
 //! Names the credentials that a change makes invalid, and finds them in the content of files.
 //!
-//! An automatic undo keeps such a change. So a file only counts if its content shows that a credential is lost.
+//! An automatic undo does not take such a change back. So the change of a file is a revocation only if its content shows that a
+//! credential is lost.
 
 use crate::resource::shared::node_text::named_secrets::split_named_secret;
 use crate::resource::shared::{

@@ -1,6 +1,6 @@
 //! A Terraform layer: the only resource that is not on the node. Applying its saved plan removes the difference.
 
-use crate::resource::shared::{AttributeDiff, OperationAction, OperationVerb, ResourceChange, ResourceDiff};
+use crate::resource::shared::{AttributeDiff, OperationAction, OperationVerb, ResourceChange, ResourceDiff, Undo};
 use suil_base::core::PlainValue;
 
 /// A layer whose saved plan is applied on the control machine.
@@ -12,18 +12,33 @@ pub struct SavedLayerPlan {
     pub plan: String,
 }
 
-/// Terraform's actions on a resource or output: the word in the facts, the word in a title, and both sides of a diff.
-const ACTIONS: [(&str, &str, Option<&str>, Option<&str>); 10] = [
-    ("add", "to add", None, Some("added")),
-    ("change", "to change", Some("changed"), Some("changed")),
-    ("replace", "to replace", Some("there"), Some("replaced")),
-    ("destroy", "to destroy", Some("there"), None),
-    ("import", "to import", None, Some("imported")),
-    ("move", "to move", Some("moved"), Some("moved")),
-    ("forget", "to forget", Some("known"), None),
-    ("invoke", "to invoke", None, Some("invoked")),
-    ("defer", "deferred", None, Some("deferred")),
-    ("other", "to change otherwise", Some("there"), Some("changed otherwise")),
+/// What Terraform does with a resource or an output.
+struct LayerAction {
+    /// Its name in the facts.
+    name: &'static str,
+    /// The words after a count in a title.
+    title: &'static str,
+    /// The two sides of its diff.
+    before: Option<&'static str>,
+    after: Option<&'static str>,
+}
+
+const ACTIONS: &[LayerAction] = &[
+    LayerAction { name: "add", title: "to add", before: None, after: Some("added") },
+    LayerAction { name: "change", title: "to change", before: Some("changed"), after: Some("changed") },
+    LayerAction { name: "replace", title: "to replace", before: Some("there"), after: Some("replaced") },
+    LayerAction { name: "destroy", title: "to destroy", before: Some("there"), after: None },
+    LayerAction { name: "import", title: "to import", before: None, after: Some("imported") },
+    LayerAction { name: "move", title: "to move", before: Some("moved"), after: Some("moved") },
+    LayerAction { name: "forget", title: "to forget", before: Some("known"), after: None },
+    LayerAction { name: "invoke", title: "to invoke", before: None, after: Some("invoked") },
+    LayerAction { name: "defer", title: "deferred", before: None, after: Some("deferred") },
+    LayerAction {
+        name: "other",
+        title: "to change otherwise",
+        before: Some("there"),
+        after: Some("changed otherwise"),
+    },
 ];
 
 /// The change that applies the saved plan of the layer `name`, according to its facts; `None` if they contain no valid
@@ -31,62 +46,58 @@ const ACTIONS: [(&str, &str, Option<&str>, Option<&str>); 10] = [
 ///
 /// `plan` is `{folder, plan, changes: [{address, action, because}], outputs: [{output, action}]}`.
 pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChange> {
-    let text = |of: &PlainValue, key: &str| of.get(key).and_then(PlainValue::as_str).map(str::to_owned);
-    let digest = text(plan, "plan")?;
-    let mut diff = ResourceDiff::default();
-    let mut counts = [0_usize; ACTIONS.len()];
+    let digest = read_text(plan, "plan")?;
+
+    let (mut attributes, mut actions) = (Vec::new(), Vec::new());
     for row in plan.get_list("changes") {
-        let (address, action) = (text(row, "address")?, text(row, "action")?);
-        let at = ACTIONS.iter().position(|(word, ..)| *word == action)?;
-        if let Some(count) = counts.get_mut(at) {
-            *count += 1;
-        }
-        diff.attributes.push(build_attribute_diff(address, at, text(row, "because")));
+        let action = LayerAction::find(row)?;
+        attributes.push(action.to_diff(read_text(row, "address")?, read_text(row, "because")));
+        actions.push(action.name);
     }
     for row in plan.get_list("outputs") {
-        let (output, action) = (text(row, "output")?, text(row, "action")?);
-        let at = ACTIONS.iter().position(|(word, ..)| *word == action)?;
-        diff.attributes.push(build_attribute_diff(format!("output {output}"), at, None));
+        attributes.push(LayerAction::find(row)?.to_diff(&format!("output {}", read_text(row, "output")?), None));
     }
-    let counted = ACTIONS.iter().zip(counts).filter(|(_, count)| *count > 0);
-    let mut parts: Vec<String> = counted.map(|((_, words, ..), count)| format!("{count} {words}")).collect();
-    if parts.is_empty() {
-        parts.push("outputs to change".to_owned());
-    }
-    let only = |words: &[&str]| {
-        let all = || ACTIONS.iter().zip(counts).filter(|(_, count)| *count > 0);
-        all().next().is_some() && all().all(|((word, ..), _)| words.contains(word))
+
+    let counts = ACTIONS.iter().filter_map(|action| {
+        let count = actions.iter().filter(|name| **name == action.name).count();
+        (count > 0).then(|| format!("{count} {}", action.title))
+    });
+    let summary = if actions.is_empty() { "outputs to change".to_owned() } else { Vec::from_iter(counts).join(", ") };
+
+    let has_only = |names: [&str; 2]| !actions.is_empty() && actions.iter().all(|name| names.contains(name));
+    let verb = match (has_only(["add", "import"]), has_only(["destroy", "forget"])) {
+        (true, _) => OperationVerb::Create,
+        (_, true) => OperationVerb::Remove,
+        _ => OperationVerb::Change,
     };
-    let verb = match () {
-        () if only(&["add", "import"]) => OperationVerb::Create,
-        () if only(&["destroy", "forget"]) => OperationVerb::Remove,
-        () => OperationVerb::Change,
-    };
-    let folder = text(plan, "folder").unwrap_or_default();
+
+    let folder = read_text(plan, "folder").unwrap_or_default();
     let script = format!("# on the control machine: terraform -chdir={folder} apply, of the saved plan {digest}\n");
-    let action = OperationAction {
-        layer: Some(SavedLayerPlan { name: name.to_owned(), plan: digest }),
-        ..OperationAction::script(script)
-    };
+    let layer = Some(SavedLayerPlan { name: name.to_owned(), plan: digest.to_owned() });
     Some(ResourceChange {
         verb,
-        title: format!("apply {name}: {}", parts.join(", ")),
-        diff,
-        action,
-        undo: crate::resource::shared::Undo::never("suil keeps no journal of Terraform's changes"),
+        title: format!("apply {name}: {summary}"),
+        diff: ResourceDiff { attributes, text: None },
+        action: OperationAction { layer, ..OperationAction::script(script) },
+        undo: Undo::never("suil keeps no journal of Terraform's changes"),
         ..ResourceChange::default()
     })
 }
 
-fn build_attribute_diff(name: String, at: usize, because: Option<String>) -> AttributeDiff {
-    let sides = ACTIONS.get(at).map_or((None, None), |(_, _, before, after)| (*before, *after));
-    let said = |side: Option<&str>| side.map(str::to_owned);
-    let (before, after) = (said(sides.0), said(sides.1));
-    let more = |word: String| because.as_ref().map_or(word.clone(), |why| format!("{word}: {why}"));
-    match (before, after) {
-        // Both sides have the same word, so it is shown once, with the details.
-        (Some(a), Some(b)) if a == b => AttributeDiff { name, before: Some(more(a.clone())), after: Some(more(a)) },
-        (before, after) => AttributeDiff { name, before, after: after.map(more) },
+fn read_text<'a>(map: &'a PlainValue, key: &str) -> Option<&'a str> {
+    map.get(key)?.as_str()
+}
+
+impl LayerAction {
+    fn find(row: &PlainValue) -> Option<&'static LayerAction> {
+        ACTIONS.iter().find(|action| read_text(row, "action") == Some(action.name))
+    }
+
+    fn to_diff(&self, address: &str, reason: Option<&str>) -> AttributeDiff {
+        let after = self.after.map(|word| reason.map_or(word.to_owned(), |reason| format!("{word}: {reason}")));
+        // Equal sides are shown only once, so both get the reason.
+        let before = if self.before == self.after { after.as_deref() } else { self.before };
+        AttributeDiff::new(address, before, after.as_deref())
     }
 }
 

@@ -3,38 +3,32 @@
 //! If the template is known, a weak secret can be guessed from the sha256 of the whole file as easily as from its own.
 
 use crate::resource::shared::path::{PATH_FACT, PathDigest};
-use crate::resource::shared::{
-    FactAnswer, Facts, Fields, FileContent, OperationAction, Resource, ResourceDiff, TextDiff,
-};
+use crate::resource::shared::{Facts, FileContent, OperationAction, Resource, ResourceDiff, TextDiff};
 use std::sync::Arc;
 use suil_base::core::{Mask, digest, secret_digest};
 
 /// Marks the contents that the resources of a module write to a node. `mask` has the secrets of the module.
 pub fn cover_wanted(resources: &[Arc<dyn Resource>], mask: &Mask) {
-    if mask.has_secrets() {
-        resources.iter().flat_map(|resource| resource.hashed_contents()).for_each(|content| cover(content, mask));
-    }
+    cover_secret_contents(resources.iter().flat_map(|resource| resource.hashed_contents()), mask);
 }
 
 /// Marks the contents of one change. It may combine a secret with lines that are on the node.
 pub fn cover_change(diff: &ResourceDiff, action: &OperationAction, mask: &Mask) {
-    if mask.has_secrets() {
-        list_contents(diff, action).for_each(|content| cover(content, mask));
-    }
+    cover_secret_contents(list_contents(diff, action), mask);
 }
 
 /// Marks all contents of a change that depends on a secret.
 pub fn cover_contents(diff: &ResourceDiff, action: &OperationAction) {
-    list_contents(diff, action).for_each(|content| secret_digest::cover_sha256(&digest::sha256(content)));
+    list_contents(diff, action).for_each(cover_content);
 }
 
 /// Marks the desired and the present contents of a resource that depends on a secret.
 pub fn cover_resource(resource: &dyn Resource, facts: &Facts) {
-    resource.hashed_contents().into_iter().for_each(|content| secret_digest::cover_sha256(&digest::sha256(content)));
-    for request in resource.requests().iter().filter(|request| request.kind == PATH_FACT) {
-        if let Ok(PathDigest { sha256: Some(sha256), .. }) = facts.read(request) {
-            secret_digest::cover_sha256(&sha256);
-        }
+    resource.hashed_contents().into_iter().for_each(cover_content);
+
+    let path_requests = resource.requests().into_iter().filter(|request| request.kind == PATH_FACT);
+    for sha256 in path_requests.filter_map(|request| PathDigest::find(facts, &request)) {
+        secret_digest::cover_sha256(&sha256);
     }
 }
 
@@ -55,9 +49,8 @@ fn list_contents<'a>(diff: &'a ResourceDiff, action: &'a OperationAction) -> imp
 /// Marks contents on the node that differ from the desired ones: they may contain an earlier secret, which no run knows
 /// any more.
 pub fn cover_found(facts: &Facts) {
-    for (request, answer) in facts.iter().filter(|(request, _)| request.kind == PATH_FACT) {
-        let FactAnswer::Known(fields) = answer else { continue };
-        let Some(sha256) = PathDigest::from_fields(fields).sha256 else { continue };
+    for (request, _) in facts.iter().filter(|(request, _)| request.kind == PATH_FACT) {
+        let Some(sha256) = PathDigest::find(facts, request) else { continue };
         let is_wanted = request.args.get(1).is_some_and(|wanted| wanted.trim_start_matches('=') == sha256);
         if !is_wanted && secret_digest::has_lasting_key() {
             secret_digest::cover_sha256(&sha256);
@@ -65,8 +58,12 @@ pub fn cover_found(facts: &Facts) {
     }
 }
 
-fn cover(content: &[u8], mask: &Mask) {
-    if mask.is_in(content) && secret_digest::has_lasting_key() {
-        secret_digest::cover_sha256(&digest::sha256(content));
+fn cover_secret_contents<'a>(contents: impl Iterator<Item = &'a [u8]>, mask: &Mask) {
+    if mask.has_secrets() {
+        contents.filter(|content| mask.is_in(content) && secret_digest::has_lasting_key()).for_each(cover_content);
     }
+}
+
+fn cover_content(content: &[u8]) {
+    secret_digest::cover_sha256(&digest::sha256(content));
 }

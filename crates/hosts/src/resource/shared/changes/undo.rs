@@ -43,7 +43,7 @@ pub enum NodeState {
     File(String, FileCopy),
     /// A path itself: a symlink is not followed, and a folder is saved without its content.
     Entry(String),
-    /// The same for two or more names in one folder.
+    /// Like `Entry`, for two or more names in one folder.
     Entries(String, Vec<String>),
     /// The owner, group and mode of a path, or that it is missing.
     Access(String),
@@ -106,7 +106,8 @@ pub enum UndoLimit {
     Unsaved(String),
     /// The module forbids an undo.
     Final(String),
-    /// It needs the final operation with this id and title. No title: that one may still be skipped, so the plan marks only it.
+    /// It depends on the `final` operation with this id and title. The title is `None` if that operation may still be skipped;
+    /// the plan then marks only that operation.
     Follows(usize, Option<String>),
 }
 
@@ -114,13 +115,6 @@ impl UndoLimit {
     pub const LARGE_FOLDER: &str = "if that is more than 2000 paths or 10 MiB";
     pub const UPGRADE: &str = "a package keeps its new version";
     pub const PIN: &str = "a package keeps its new version, so its pin stays too";
-
-    fn describe(&self) -> Option<String> {
-        match self {
-            UndoLimit::Part(why) | UndoLimit::Unsaved(why) | UndoLimit::Final(why) => Some(why.clone()),
-            UndoLimit::Follows(_, title) => title.as_ref().map(|title| format!("it depends on `{title}`")),
-        }
-    }
 }
 
 impl NodeState {
@@ -195,7 +189,10 @@ impl Undo {
 
     /// Why the change cannot be undone, for the plan.
     pub fn describe_limit(&self) -> Option<String> {
-        self.limit.as_ref()?.describe()
+        match self.limit.as_ref()? {
+            UndoLimit::Part(why) | UndoLimit::Unsaved(why) | UndoLimit::Final(why) => Some(why.clone()),
+            UndoLimit::Follows(_, title) => title.as_ref().map(|title| format!("it depends on `{title}`")),
+        }
     }
 
     /// Adds the undo of another part of the same operation.
@@ -238,6 +235,7 @@ impl Undo {
 pub fn complete_undo(change: &mut ResourceChange, resource: Option<&dyn Resource>) {
     let mut undo = Undo::saves(change.replaces.iter().filter_map(NodeState::from_file));
     undo.join(std::mem::take(&mut change.undo));
+
     let rule = resource.and_then(|resource| Some((find_kind(resource.kind())?.undo, resource.name())));
     match rule.unwrap_or((UndoRule::ByChange("`deploy()` gives no way back"), "")) {
         (UndoRule::Saves(list_states), name) => undo.join(Undo::saves(list_states(name))),
@@ -245,6 +243,7 @@ pub fn complete_undo(change: &mut ResourceChange, resource: Option<&dyn Resource
         (UndoRule::Never(why), _) => undo.join(Undo::never(why)),
         (UndoRule::ByChange(_) | UndoRule::Needless, _) => {}
     }
+
     let explain_lost_copy = |file: &ReplacedFile| match file.found {
         FoundFile::Unwanted if change.verb != OperationVerb::Create => {
             Some("`backup = False` keeps no copy".to_owned())
@@ -271,5 +270,5 @@ pub fn is_part_of_login(resource: &ResourceId, user: &str, is_member: impl Fn(&s
 
 /// The attribute `final` of a resource.
 pub fn find_final_reason(resource: &dyn Resource) -> Option<&str> {
-    resource.declaration().attributes.get("final")?.as_str()
+    resource.common().final_reason.as_deref()
 }

@@ -1,6 +1,6 @@
 //! The attributes of one resource in module code, and their problems.
 
-use crate::resource::shared::{Attributes, FileContent, GivenAttribute, ResourceId, SecretParts};
+use crate::resource::shared::{Attributes, FileContent, GivenAttribute, Ownership, ResourceId, SecretParts};
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, nearest::find_nearest};
 
@@ -11,7 +11,6 @@ pub struct SharedAttributes {
     needs: Vec<ResourceId>,
     /// The reason why an undo must not take this change back.
     #[attribute(name = "final", read = read_final_reason)]
-    #[expect(dead_code, reason = "it is only checked here; the undo takes it from the declaration")]
     final_reason: Option<String>,
 }
 
@@ -29,14 +28,21 @@ pub struct CommonAttributes {
     pub name: String,
     pub place: Option<Place>,
     pub needs: Vec<ResourceId>,
+    /// The attribute `final`: why an undo must not take its changes back.
+    pub final_reason: Option<String>,
     pub declaration: Arc<ResourceDeclaration>,
 }
 
 impl CommonAttributes {
     /// For a resource that only a prune builds.
     pub fn without_declaration(kind: &'static str, name: &str) -> CommonAttributes {
-        let declaration = ResourceDeclaration::new(kind, name, PlainValue::map());
-        CommonAttributes { name: name.to_owned(), place: None, needs: Vec::new(), declaration: Arc::new(declaration) }
+        CommonAttributes::new(ResourceDeclaration::new(kind, name, PlainValue::map()), None)
+    }
+
+    /// Has the name of the declaration, and neither `needs` nor `final`.
+    pub fn new(declaration: ResourceDeclaration, place: Option<Place>) -> CommonAttributes {
+        let name = declaration.name.clone();
+        CommonAttributes { name, place, needs: Vec::new(), final_reason: None, declaration: Arc::new(declaration) }
     }
 }
 
@@ -55,6 +61,11 @@ pub struct ResourceDeclaration {
 impl ResourceDeclaration {
     pub fn new(kind: &'static str, name: &str, attributes: PlainValue) -> ResourceDeclaration {
         ResourceDeclaration { kind, name: name.to_owned(), attributes, content: None, secrets: SecretParts::default() }
+    }
+
+    /// The `owner` and the `group` that it sets, without the defaults of its kind.
+    pub fn read_ownership(&self) -> Ownership {
+        Ownership::read(&ResourceAttributes::new(self.kind, &self.name, &self.attributes, None)).unwrap_or_default()
     }
 }
 
@@ -84,6 +95,10 @@ macro_rules! file_content_methods {
     () => {
         fn wanted(&self) -> suil_base::core::PlainValue {
             self.file.wanted()
+        }
+
+        fn wanted_path(&self) -> $crate::resource::shared::WantedPath {
+            self.file.wanted_path()
         }
 
         fn texts(&self) -> Vec<(String, String)> {
@@ -116,11 +131,7 @@ impl<'a> ResourceAttributes<'a> {
 
     /// A problem with this resource, at its place.
     pub fn problem(&self, what: &str) -> Problem {
-        let problem = Problem::new(format!("{} `{}`: {what}", self.kind, self.name.escape_debug()));
-        match self.place {
-            Some(place) => problem.at(place),
-            None => problem,
-        }
+        Problem { place: self.place, ..Problem::new(format!("{} `{}`: {what}", self.kind, self.name.escape_debug())) }
     }
 
     /// A problem with one attribute. `fault` continues the sentence that begins with its key.
@@ -171,8 +182,9 @@ impl<'a> ResourceAttributes<'a> {
     /// # Errors
     /// `needs` does not contain resources.
     pub fn common(&self, name: impl Into<String>) -> Result<CommonAttributes, Problem> {
-        let SharedAttributes { needs, .. } = SharedAttributes::read(self)?;
-        Ok(CommonAttributes { name: name.into(), place: self.place, needs, declaration: Arc::new(self.declaration()) })
+        let SharedAttributes { needs, final_reason } = SharedAttributes::read(self)?;
+        let declaration = Arc::new(self.declaration());
+        Ok(CommonAttributes { name: name.into(), place: self.place, needs, final_reason, declaration })
     }
 
     fn declaration(&self) -> ResourceDeclaration {

@@ -24,23 +24,21 @@ pub fn build_resource(
     content: Option<FileContent>,
     place: Option<Place>,
 ) -> Result<Arc<dyn Resource>, Problem> {
-    let at = |problem: Problem| match place {
-        Some(place) => problem.at(place),
-        None => problem,
-    };
     let Some(kind) = find_kind(name_of_kind) else {
         let kinds = list_kind_names();
         let problem = Problem::new(format!("unknown kind of resource `{name_of_kind}`"))
             .expected(format!("expected one of {}", kinds.join(", ")));
-        return Err(at(add_suggestion(problem, name_of_kind, &kinds)));
+        return Err(Problem { place, ..add_suggestion(problem, name_of_kind, &kinds) });
     };
+
     let attributes = ResourceAttributes { content, ..ResourceAttributes::new(kind.name, name, attributes, place) };
     if name.is_empty() || name.contains('\0') {
         return Err(attributes.problem("the name is empty or contains a NUL byte").expected("expected a name"));
     }
+
     let known: Vec<&str> = kind.attributes.iter().chain(SHARED).map(|attribute| attribute.name).collect();
-    let given = attributes.values.as_map().into_iter().flat_map(|map| map.keys());
-    if let Some(unknown) = given.into_iter().find(|key| !known.contains(&key.as_str())) {
+    let mut given = attributes.values.as_map().into_iter().flat_map(|map| map.keys());
+    if let Some(unknown) = given.find(|key| !known.contains(&key.as_str())) {
         let problem = attributes
             .problem(&format!("unknown attribute `{unknown}`"))
             .about_attribute(unknown)
@@ -55,14 +53,8 @@ pub fn build_declared(declaration: &ResourceDeclaration, place: Option<Place>) -
     let ResourceDeclaration { kind, name, attributes, content, secrets } = declaration;
     let build = find_kind(kind).ok_or_else(|| Problem::new(format!("unknown kind of resource `{kind}`")))?.build;
 
-    build(&ResourceAttributes {
-        kind,
-        name,
-        values: attributes,
-        content: content.clone(),
-        secrets: secrets.clone(),
-        place,
-    })
+    let (content, secrets) = (content.clone(), secrets.clone());
+    build(&ResourceAttributes { kind, name, values: attributes, content, secrets, place })
 }
 
 /// Returns the resource as it must be if these parts are secret too.

@@ -65,7 +65,8 @@ impl<T: Into<Vec<u8>>> From<T> for ContentBytes {
 const SMALLEST_SHARED: usize = 16 << 10;
 const MOST_SHARED: usize = 8;
 
-/// Each node and each trial of a secret builds its own copy of a file that lists all nodes. Only one is kept and hashed.
+/// Returns a recent content with the same bytes, if there is one. A large file, such as a list of all nodes, is rendered once
+/// for each node, but should be kept and hashed only once.
 fn share_equal_content(content: Arc<HashedBytes>) -> Arc<HashedBytes> {
     static RECENT: Mutex<Vec<Weak<HashedBytes>>> = Mutex::new(Vec::new());
     if content.bytes.len() < SMALLEST_SHARED {

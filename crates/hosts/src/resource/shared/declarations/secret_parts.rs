@@ -43,30 +43,30 @@ impl SecretParts {
         SecretParts { shares_file_with_secret: true, has_declared_access, ..SecretParts::default() }
     }
 
-    /// The parts in which `own` differs from the same declaration with other secrets.
-    pub fn from_difference(own: &ResourceDeclaration, other: &ResourceDeclaration) -> SecretParts {
+    /// The parts in which `declaration` differs from the same declaration with other secrets.
+    pub fn from_difference(declaration: &ResourceDeclaration, other: &ResourceDeclaration) -> SecretParts {
         let differs = |attribute: &str, item: Option<&str>, value: &PlainValue| {
             other.attributes.get(attribute).and_then(|whole| find_item(whole, item)) != Some(value)
         };
-        SecretParts::collect(own, own.content != other.content, differs)
+        SecretParts::collect(declaration, declaration.content != other.content, differs)
     }
 
-    /// The parts whose text satisfies `is_secret`.
-    pub fn from_texts(own: &ResourceDeclaration, is_secret: impl Fn(&[u8]) -> bool) -> SecretParts {
-        let is_in_content = matches!(&own.content, Some(FileContent::Bytes(bytes)) if is_secret(bytes));
-        SecretParts::collect(own, is_in_content, |_, _, value| {
+    /// The parts whose text `is_secret` accepts.
+    pub fn from_texts(declaration: &ResourceDeclaration, is_secret: impl Fn(&[u8]) -> bool) -> SecretParts {
+        let is_in_content = matches!(&declaration.content, Some(FileContent::Bytes(bytes)) if is_secret(bytes));
+        SecretParts::collect(declaration, is_in_content, |_, _, value| {
             value.as_str().is_some_and(|text| is_secret(text.as_bytes()))
         })
     }
 
     fn collect(
-        own: &ResourceDeclaration,
+        declaration: &ResourceDeclaration,
         is_in_content: bool,
         is_secret: impl Fn(&str, Option<&str>, &PlainValue) -> bool,
     ) -> SecretParts {
         let mut parts = if is_in_content { SecretParts::for_content() } else { SecretParts::default() };
 
-        for (attribute, whole) in own.attributes.as_map().into_iter().flatten() {
+        for (attribute, whole) in declaration.attributes.as_map().into_iter().flatten() {
             let secret_items =
                 list_items(whole).into_iter().filter(|(item, value)| is_secret(attribute, item.as_deref(), value));
             parts.values.extend(secret_items.map(|(item, _)| (attribute.clone(), item)));

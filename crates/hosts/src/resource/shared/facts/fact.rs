@@ -15,9 +15,10 @@ pub use super::fact_protocol::{build_request_script, parse_facts, take_answer_re
 pub struct FactRequest {
     pub kind: &'static str,
     pub args: Vec<String>,
-    /// When the node answers. That is no part of the question, so comparisons leave it out.
+    /// The part of the script in which the node answers. Two requests are equal if `kind` and `args` are, whatever the other
+    /// fields say.
     pub(super) turn: FactTurn,
-    /// False after [`FactRequest::outside_state`]. Comparisons leave this out as well.
+    /// False after [`FactRequest::outside_state`].
     pub(crate) is_state: bool,
     /// Says what is wrong with an answer.
     pub(super) check: fn(&FactFields) -> Result<(), String>,
@@ -46,6 +47,10 @@ impl FactRequest {
     /// Says that the script of this request is suil's own.
     pub fn mark_as_stock(&mut self) {
         self.turn = FactTurn::StockScripts;
+    }
+
+    fn is_about(&self, kind: &str, subject: &str) -> bool {
+        self.kind == kind && self.args.first().is_some_and(|first| first == subject)
     }
 
     fn question(&self) -> (&str, &[String]) {
@@ -105,8 +110,8 @@ pub struct Facts {
     pub is_late: bool,
 }
 
-fn is_missing_answer(words: &str) -> bool {
-    words.starts_with(NO_ANSWER) || words == CUT_OFF
+fn is_missing_answer(message: &str) -> bool {
+    message.starts_with(NO_ANSWER) || message == CUT_OFF
 }
 
 impl Facts {
@@ -121,17 +126,17 @@ impl Facts {
         let mut answers = Vec::from_iter(&mut self.answers);
         answers.order_by_key(|(request, _)| request.turn);
 
-        let mut first: Option<String> = None;
+        let mut slow_request: Option<String> = None;
         for (request, answer) in answers {
-            if let FactAnswer::Unknown(words) = answer
-                && is_missing_answer(words)
+            if let FactAnswer::Unknown(message) = answer
+                && is_missing_answer(message)
             {
-                *words = match &first {
-                    None => format!("{reason}: {words}"),
-                    Some(first) => format!("not read, because the node {reason} at {first}"),
+                *message = match &slow_request {
+                    None => format!("{reason}: {message}"),
+                    Some(slow_request) => format!("not read, because the node {reason} at {slow_request}"),
                 };
                 let name = request.args.first().map(String::as_str).unwrap_or_default();
-                first.get_or_insert_with(|| match request.is_script() {
+                slow_request.get_or_insert_with(|| match request.is_script() {
                     true => "the script of a resource or a fact".to_owned(),
                     false => format!("{} `{name}`", request.kind),
                 });
@@ -141,7 +146,8 @@ impl Facts {
 
     /// True if the node has not got to the end of the requests. Then an unknown fact says nothing about its subject.
     pub fn lacks_answers(&self) -> bool {
-        let is_missing = |answer: &FactAnswer| matches!(answer, FactAnswer::Unknown(words) if is_missing_answer(words));
+        let is_missing =
+            |answer: &FactAnswer| matches!(answer, FactAnswer::Unknown(message) if is_missing_answer(message));
         self.is_late || self.answers.values().any(is_missing)
     }
 
@@ -149,14 +155,11 @@ impl Facts {
         self.answers.get(request)
     }
 
-    /// The fields of an answer.
-    ///
-    /// # Errors
-    /// The answer is unknown, or the fact was not requested.
+    /// The fields of an answer, or the reason why it is unknown.
     pub fn known_fields(&self, request: &FactRequest) -> Result<&FactFields, String> {
         match self.answers.get(request) {
             Some(FactAnswer::Known(fields)) => Ok(fields),
-            Some(FactAnswer::Unknown(words)) => Err(words.clone()),
+            Some(FactAnswer::Unknown(message)) => Err(message.clone()),
             None => Err(format!("`{} {}` was never asked for", request.kind, request.args.join(" "))),
         }
     }
@@ -166,9 +169,9 @@ impl Facts {
         self.known_fields(request).map(T::from_fields)
     }
 
-    /// The same for a fact without which `resource` can decide nothing.
+    /// Like [`Facts::read`], but an unknown answer becomes a problem of `resource`.
     pub fn require<T: Fields>(&self, resource: &dyn Resource, request: &FactRequest) -> Result<T, Problem> {
-        self.read(request).map_err(|words| crate::resource::shared::path::unknown_state_problem(resource, &words))
+        self.read(request).map_err(|message| crate::resource::shared::path::unknown_state_problem(resource, &message))
     }
 
     /// Changes an answer to the expected result of a run. A missing or unknown answer begins as a blank one.
@@ -205,11 +208,8 @@ impl Facts {
 
     /// Changes every answer of `kind` whose first argument is `subject`, for [`crate::resource::shared::Resource::simulate`].
     pub fn update(&mut self, kind: &'static str, subject: &str, mut change: impl FnMut(&[String], &mut FactAnswer)) {
-        let from = FactRequest::new(kind, [subject]);
-        for (request, answer) in self.answers.range_mut(from..) {
-            if request.kind != kind || request.args.first().map(String::as_str) != Some(subject) {
-                break;
-            }
+        let later = self.answers.range_mut(FactRequest::new(kind, [subject])..);
+        for (request, answer) in later.take_while(|(request, _)| request.is_about(kind, subject)) {
             change(&request.args, answer);
         }
     }
@@ -217,7 +217,7 @@ impl Facts {
     /// The first answer of `kind` whose first argument is `subject`.
     pub fn find(&self, kind: &'static str, subject: &str) -> Option<(&FactRequest, &FactAnswer)> {
         let next = self.answers.range(FactRequest::new(kind, [subject])..).next();
-        next.filter(|(request, _)| request.kind == kind && request.args.first().is_some_and(|first| first == subject))
+        next.filter(|(request, _)| request.is_about(kind, subject))
     }
 
     pub fn iter(&self) -> impl Iterator<Item = (&FactRequest, &FactAnswer)> {

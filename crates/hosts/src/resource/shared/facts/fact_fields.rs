@@ -89,7 +89,8 @@ impl FieldReader<'_> {
         })
     }
 
-    /// Returns the number of the first form whose selecting fields the answer has.
+    /// For an enum: returns the index of the first variant whose selecting fields, such as `state=present`, the answer has. If
+    /// none fits, the fault is noted for the nearest variant.
     pub fn choose_form(&mut self, forms: &[&[(&'static str, &str)]]) -> usize {
         let fields = self.fields;
         let agrees = |(name, value): &(&str, &str)| fields.bytes(name).map(|found| found == value.as_bytes());

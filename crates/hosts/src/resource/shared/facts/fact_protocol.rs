@@ -11,17 +11,17 @@
 //! output, with `answer` in place of the ID.
 
 use super::test_fact::TEST;
+use crate::resource::shared::path::{PATH_FACT, parse_path_answer};
 use crate::resource::shared::{FactAnswer, FactFields, FactRequest, Facts};
 use base64::Engine;
 use std::collections::BTreeMap;
-use std::fmt::Write;
 use suil_base::core::shell;
 
 /// The largest number of requests in one call: their paths must fit into the kernel's limit for arguments.
-const CHUNK: usize = 500;
+const MOST_REQUESTS: usize = 500;
 
 /// The length of unexpected output that is quoted if an answer is missing.
-const QUOTED: usize = 200;
+const LONGEST_QUOTE: usize = 200;
 
 /// The parts of the script, in the order of their answers.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
@@ -41,30 +41,24 @@ impl FactTurn {
 
 /// Returns the shell code that requests `requests` from a node.
 pub fn build_request_script(requests: &[FactRequest]) -> String {
-    let mut groups: BTreeMap<(FactTurn, &str, usize), Vec<usize>> = BTreeMap::new();
+    // Requests of one kind with the same number of arguments share a call.
+    let mut groups: BTreeMap<(FactTurn, &str, usize), Vec<String>> = BTreeMap::new();
     for (id, request) in requests.iter().enumerate() {
         // Shells cannot handle NUL, so such a request gets no answer.
         if !request.args.iter().any(|arg| arg.contains('\0')) {
-            groups.entry((request.turn, request.kind, request.args.len())).or_default().push(id);
+            let quoted: String = request.args.iter().map(|arg| format!(" {}", shell::quote(arg))).collect();
+            groups.entry((request.turn, request.kind, request.args.len())).or_default().push(format!(" {id}{quoted}"));
         }
     }
+
     let [mut stock, mut collectors, mut others] = [const { String::new() }; 3];
-    for ((turn, kind, _), ids) in groups {
+    for ((turn, kind, _), arguments) in groups {
         let text = match turn {
             FactTurn::StockScripts => &mut stock,
             FactTurn::Collectors => &mut collectors,
             FactTurn::OtherScripts => &mut others,
         };
-        for chunk in ids.chunks(CHUNK) {
-            let _ = write!(text, "facts_{kind}");
-            for &id in chunk {
-                let _ = write!(text, " {id}");
-                for arg in requests.get(id).map(|request| request.args.as_slice()).unwrap_or_default() {
-                    let _ = write!(text, " {}", shell::quote(arg));
-                }
-            }
-            text.push('\n');
-        }
+        text.extend(arguments.chunks(MOST_REQUESTS).map(|chunk| format!("facts_{kind}{}\n", chunk.concat())));
     }
 
     if stock.is_empty() || collectors.is_empty() {
@@ -83,9 +77,7 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
     let mut facts = Facts::default();
     for (id, request) in requests.iter().enumerate() {
         let answer = match answers.remove(&id) {
-            Some(FactAnswer::Known(fields)) if request.kind == crate::resource::shared::path::PATH_FACT => {
-                crate::resource::shared::path::parse_path_answer(fields)
-            }
+            Some(FactAnswer::Known(fields)) if request.kind == PATH_FACT => parse_path_answer(fields),
             Some(FactAnswer::Known(fields)) if let Err(fault) = (request.check)(&fields) => FactAnswer::Unknown(fault),
             Some(answer) => answer,
             None => FactAnswer::Unknown(describe_missing_answer(request, &noise)),
@@ -137,52 +129,43 @@ fn describe_missing_answer(request: &FactRequest, noise: &[u8]) -> String {
 }
 
 fn shorten_text(text: &str) -> String {
-    let flat: String = text.chars().map(|c| if c.is_control() { ' ' } else { c }).collect();
-    flat.chars().take(QUOTED).collect()
+    text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(LONGEST_QUOTE).collect()
 }
 
-/// A record that is being read.
-struct OpenFactRecord {
-    id: usize,
-    fields: Result<FactFields, String>,
-}
-
+/// Returns the answers by the numbers of their requests, and the output between the records.
 fn read_records(count: usize, output: &[u8]) -> (BTreeMap<usize, FactAnswer>, Vec<u8>) {
+    // The output may have been cut within the last token, so text after the last NUL is no token.
+    let mut tokens = output.split(|byte| *byte == 0);
+    let mut noise = tokens.next_back().unwrap_or_default().to_vec();
+
     let mut answers = BTreeMap::new();
-    let mut noise = Vec::new();
-    let mut open: Option<OpenFactRecord> = None;
-    // The output may have been cut within the last token, so text after the last NUL does not count.
-    let end = output.iter().rposition(|byte| *byte == 0);
-    let (whole, rest) = output.split_at(end.map_or(0, |end| end + 1));
-    noise.extend_from_slice(rest);
-    for token in whole.split_inclusive(|byte| *byte == 0).filter_map(|token| token.strip_suffix(&[0])) {
+    let mut open_record: Option<(usize, FactAnswer)> = None;
+    for token in tokens {
         if let Some((before, id)) = parse_record_start(token, count) {
             noise.extend_from_slice(before);
-            if let Some(cut_off) = open.replace(OpenFactRecord { id, fields: Ok(FactFields::default()) }) {
-                add_answer(&mut answers, cut_off.id, FactAnswer::Unknown(CUT_OFF.to_owned()));
+            if let Some((cut_id, _)) = open_record.replace((id, FactAnswer::Known(FactFields::default()))) {
+                add_answer(&mut answers, cut_id, FactAnswer::Unknown(CUT_OFF.to_owned()));
             }
-        } else if let Some(record) = &mut open {
-            if token == b"." {
-                if let Some(record) = open.take() {
-                    add_answer(&mut answers, record.id, to_answer(record.fields));
-                }
-            } else if let Ok(fields) = &mut record.fields
-                && let Err(words) = parse_field(fields, token)
+        } else if let Some((id, answer)) = open_record.take_if(|_| token == b".") {
+            add_answer(&mut answers, id, answer);
+        } else if let Some((_, answer)) = &mut open_record {
+            if let FactAnswer::Known(fields) = answer
+                && let Err(message) = parse_field(fields, token)
             {
-                record.fields = Err(words);
+                *answer = FactAnswer::Unknown(message);
             }
         } else {
-            noise.extend_from_slice(token);
-            noise.push(b' ');
+            noise.extend(token.iter().chain(b" "));
         }
     }
-    if let Some(cut_off) = open {
-        add_answer(&mut answers, cut_off.id, FactAnswer::Unknown(CUT_OFF.to_owned()));
+
+    if let Some((cut_id, _)) = open_record {
+        add_answer(&mut answers, cut_id, FactAnswer::Unknown(CUT_OFF.to_owned()));
     }
     (answers, noise)
 }
 
-/// `>12`, with other output before it.
+/// Reads a token such as `>12`. Returns any other output before it, and the number of the request.
 fn parse_record_start(token: &[u8], count: usize) -> Option<(&[u8], usize)> {
     let at = token.iter().rposition(|byte| *byte == b'>')?;
     let (before, id) = token.split_at_checked(at)?;
@@ -190,10 +173,10 @@ fn parse_record_start(token: &[u8], count: usize) -> Option<(&[u8], usize)> {
     if find_name_end(before).is_some() {
         return None;
     }
-    let digits = std::str::from_utf8(id.get(1..)?).ok()?;
-    let plain = !digits.is_empty() && digits.bytes().all(|byte| byte.is_ascii_digit());
-    let id: usize = digits.parse().ok().filter(|_| plain)?;
-    (id < count).then_some((before, id))
+
+    let digits = id.get(1..)?;
+    let id: usize = str::from_utf8(digits).ok()?.parse().ok()?;
+    (digits.iter().all(u8::is_ascii_digit) && id < count).then_some((before, id))
 }
 
 /// The end of a field's name: the first `=`, `:` or `#` after a word.
@@ -219,17 +202,11 @@ fn parse_field(fields: &mut FactFields, token: &[u8]) -> Result<(), String> {
     Ok(())
 }
 
-fn to_answer(fields: Result<FactFields, String>) -> FactAnswer {
-    match fields {
-        Ok(fields) => match fields.text("error") {
-            Some(words) => FactAnswer::Unknown(words),
-            None => FactAnswer::Known(fields),
-        },
-        Err(words) => FactAnswer::Unknown(words),
-    }
-}
-
 fn add_answer(answers: &mut BTreeMap<usize, FactAnswer>, id: usize, answer: FactAnswer) {
+    let answer = match answer {
+        FactAnswer::Known(ref fields) if let Some(message) = fields.text("error") => FactAnswer::Unknown(message),
+        other => other,
+    };
     let answer = match answers.remove(&id) {
         Some(earlier) if earlier != answer => FactAnswer::Unknown("the node gave two different answers".to_owned()),
         _ => answer,

@@ -1,6 +1,7 @@
 //! Checks the user of a cron job, a timer or a command. cron ignores a whole file that names an unknown user.
 
 use crate::resource::shared::{Choice, Effect, FactRequest, Facts, Fields, PlannedEffects, Resource};
+use std::collections::BTreeSet;
 use suil_base::core::Problem;
 
 #[derive(Fields)]
@@ -29,8 +30,8 @@ pub fn request_account(user: &str) -> FactRequest {
 pub fn check_job_user(job: &dyn Resource, user: &str, facts: &Facts, effects: &PlannedEffects) -> Result<(), Problem> {
     let is_missing =
         facts.read(&request_account(user)).is_ok_and(|fact: AccountFact| fact.account == Presence::Missing);
-    let comes = effects.has(&Effect::User(user.to_owned())) || effects.any_package();
-    if !is_missing || comes {
+    let may_be_created = effects.has(&Effect::User(user.to_owned())) || effects.any_package();
+    if !is_missing || may_be_created {
         return Ok(());
     }
 
@@ -40,19 +41,16 @@ pub fn check_job_user(job: &dyn Resource, user: &str, facts: &Facts, effects: &P
 
 /// The users in the lines of a file for /etc/cron.d, except root.
 pub fn list_crontab_users(crontab: &str) -> Vec<String> {
-    let user = |line: &str| {
+    let find_user = |line: &str| {
         let line = line.trim_start();
-        let schedule = match line.chars().next()? {
+        let schedule_words = match line.chars().next()? {
             '@' => 1,
             '*' | '0'..='9' => 5,
             _ => return None,
         };
-        line.split_whitespace().nth(schedule).map(str::to_owned)
+        line.split_whitespace().nth(schedule_words).map(str::to_owned)
     };
-    let mut users: Vec<String> = crontab.lines().filter_map(user).filter(|user| user != "root").collect();
-    users.sort();
-    users.dedup();
-    users
+    BTreeSet::from_iter(crontab.lines().filter_map(find_user)).into_iter().filter(|user| user != "root").collect()
 }
 
 #[cfg(test)]

@@ -1,4 +1,5 @@
-//! The run that has last changed a resource or its declaration, and the content that it gave a file.
+//! A note records which run last changed a resource or its declaration, and the content that the run gave a file. With the
+//! notes, suil recognises edits by hand and plans from an outdated checkout.
 
 use super::MemoryEntry;
 use crate::resource::shared::path::{PATH_FACT, PathDigest};
@@ -10,7 +11,7 @@ const KIND: &str = "applied";
 const NO_DIGEST: &str = "-";
 const DIGITS: usize = 16;
 
-/// It outlives its resource, because an outdated checkout would bring that back.
+/// A note stays after its resource has left the data, because an outdated checkout would bring the resource back.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AppliedNote {
     /// The key of the run.
@@ -43,7 +44,8 @@ pub fn name_path_subject(path: &str) -> String {
     format!("path {path}")
 }
 
-/// The note about an edit with a secret, whose own name may contain it. The line outlives the edit, and so does the note.
+/// The subject of the note that an edit has put a secret into `path`. It does not use the name of the edit, which may contain
+/// the secret.
 pub fn name_secret_edit_subject(path: &str) -> String {
     format!("secret-edit {path}")
 }
@@ -110,7 +112,7 @@ impl AppliedNote {
         self.digest.iter().chain(&self.declared).any(|digest| digest.contains(':') || digest.parse::<bool>().is_ok())
     }
 
-    /// True if the run has left this content. `None` without a digest, or if that has another key.
+    /// True if the run has left this content. `None` if the note has no digest, or one that was made with another key.
     pub fn has_content(&self, sha256: &str, facts: &Facts) -> Option<bool> {
         let digest = self.digest.as_deref()?;
         let Some((key_name, _)) = digest.split_once(':') else { return Some(digest == shorten_digest(sha256)) };

@@ -32,7 +32,8 @@ pub struct AppliedRun {
     pub old_rights: Option<Vec<ResourceId>>,
     /// True if it was the first installation of a role on the node.
     pub installs_role: bool,
-    /// The digests of the optional layers that the node has read, by their paths. A layer that it has lost stays until that is settled.
+    /// The digests of the optional data layers that the node has read, by their paths. A layer that has disappeared stays here
+    /// until the loss is settled.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub layers: BTreeMap<String, String>,
     pub workspace: WorkspaceIdentity,
@@ -116,7 +117,7 @@ impl AppliedRun {
 }
 
 impl WorkspaceIdentity {
-    /// Returns `None` if the marks do not tell. A common history proves nothing, because a fork has it too.
+    /// Returns `None` if it cannot be decided. A common history proves nothing, because a fork has it too.
     pub fn is_same(&self, other: &WorkspaceIdentity) -> Option<bool> {
         let compare = |one: &Option<String>, two: &Option<String>| Some(one.as_ref()? == two.as_ref()?);
 

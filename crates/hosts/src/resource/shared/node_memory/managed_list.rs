@@ -1,30 +1,17 @@
 //! The resources that suil manages on a node. It records whether suil created a resource or found it, so that suil can remove
 //! resources that are no longer in the data.
 
-use crate::resource::shared::ResourceId;
+use crate::resource::shared::{Choice, ResourceId};
 use std::collections::BTreeMap;
 
 /// The kind of a line for a user's membership in a group. Its name is `USER: GROUP`.
 pub const MEMBERSHIP: &str = "membership";
 
 /// The origin of a resource: suil created it, or it existed before.
-#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Choice)]
 pub enum ManagedOrigin {
     Made,
     Found,
-}
-
-impl ManagedOrigin {
-    pub fn word(self) -> &'static str {
-        match self {
-            ManagedOrigin::Made => "made",
-            ManagedOrigin::Found => "found",
-        }
-    }
-
-    pub(super) fn parse(word: &str) -> Option<ManagedOrigin> {
-        [ManagedOrigin::Made, ManagedOrigin::Found].into_iter().find(|origin| origin.word() == word)
-    }
 }
 
 /// The resources of one node, and their parts. It also has the lines of kinds that this version does not know.
@@ -33,7 +20,7 @@ pub struct ManagedList(BTreeMap<ResourceId, ManagedOrigin>);
 
 impl ManagedList {
     pub(super) fn add(&mut self, id: ResourceId, origin: ManagedOrigin) {
-        // The node may have found what it had made under an earlier name.
+        // Under an earlier name of the node, the same resource may be listed as made. `Made` wins.
         let known = self.0.entry(id).or_insert(origin);
         *known = origin.min(*known);
     }

@@ -1,4 +1,5 @@
-//! The memory of a node as one value, with a field for each kind of entry.
+//! What a node remembers of earlier runs, as one value with a field for each kind of entry. Most entries are lines of "the
+//! list", the file in which the node also records the resources that suil manages.
 
 use super::memory_entry::EntryLines;
 use super::{
@@ -188,7 +189,8 @@ impl NodeMemory {
         self.triggers.get(cause).into_iter().flatten().map(|trigger| &**trigger)
     }
 
-    /// Returns `None` for a proven node. The caller names the type, because it belongs to the health checks of `plan`.
+    /// The runs whose health checks have not passed; `None` if there are none. The caller names the type, because it belongs to
+    /// `plan`.
     pub fn find_unproven_runs<T: serde::de::DeserializeOwned>(&self, node: &str) -> Option<Result<T, String>> {
         match self.unproven_runs.get(&build_node_key(node))? {
             Ok(json) => Some(serde_json::from_str(json).map_err(|error| error.to_string())),

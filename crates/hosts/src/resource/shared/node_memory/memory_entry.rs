@@ -67,12 +67,10 @@ pub(super) struct EntryLines(BTreeMap<Arc<ResourceId>, ManagedOrigin>);
 impl EntryLines {
     /// Moves the entries of one kind out of `list`. A line that this version cannot read stays there, and on the node.
     pub fn take<T: MemoryEntry>(&mut self, list: &mut ManagedList) -> Vec<StoredEntry<T>> {
-        let mut entries = Vec::new();
-        for line in list.iter().map(|(line, _)| line).filter(|line| line.kind() == T::KIND) {
-            if let Some(value) = T::decode(line.name()) {
-                entries.push(StoredEntry { value, line: Arc::new(line.clone()) });
-            }
-        }
+        let decode =
+            |line: &ResourceId| Some(StoredEntry { value: T::decode(line.name())?, line: Arc::new(line.clone()) });
+        let entries =
+            Vec::from_iter(list.iter().map(|(line, _)| line).filter(|line| line.kind() == T::KIND).filter_map(decode));
 
         for entry in &entries {
             if let Some(origin) = list.remove(&entry.line) {

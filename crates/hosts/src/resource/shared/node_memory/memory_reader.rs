@@ -66,37 +66,28 @@ struct CachedMemory {
     memory: Arc<NodeMemory>,
 }
 
-impl CachedMemory {
-    fn has_answers<'a>(&self, mut answers: impl Iterator<Item = (&'a FactRequest, &'a FactAnswer)>) -> bool {
-        self.answers.iter().all(|(request, answer)| answers.next() == Some((request, answer)))
-            && answers.next().is_none()
-    }
-}
-
 impl NodeMemory {
     /// Joins the answers for the node's name and its earlier names. Each of the three files can be unreadable by itself, so the
     /// errors are part of the value.
     pub fn read(facts: &Facts) -> Arc<NodeMemory> {
         let answers = [LIST_FACT, TRIGGERS_FACT, UNPROVEN_FACT].into_iter().flat_map(|kind| list_answers(facts, kind));
+        let answers = Vec::from_iter(answers);
 
         let mut cache = facts.memory_cache.0.lock();
         if let Some(cached) = &*cache
-            && cached.has_answers(answers.clone())
+            && cached.answers.iter().map(|(request, answer)| (request, answer)).eq(answers.iter().copied())
         {
             return Arc::clone(&cached.memory);
         }
 
         let memory = Arc::new(parse_memory(facts));
-        let answers = answers.map(|(request, answer)| (request.clone(), answer.clone())).collect();
+        let answers = answers.into_iter().map(|(request, answer)| (request.clone(), answer.clone())).collect();
         *cache = Some(CachedMemory { answers, memory: Arc::clone(&memory) });
         memory
     }
 }
 
-fn list_answers<'a>(
-    facts: &'a Facts,
-    kind: &'static str,
-) -> impl Iterator<Item = (&'a FactRequest, &'a FactAnswer)> + Clone {
+fn list_answers<'a>(facts: &'a Facts, kind: &'static str) -> impl Iterator<Item = (&'a FactRequest, &'a FactAnswer)> {
     facts.answers.range(FactRequest::new(kind, [])..).take_while(move |(request, _)| request.kind == kind)
 }
 
@@ -143,7 +134,7 @@ fn read_list(facts: &Facts) -> Result<NodeMemory, ListState> {
 fn parse_list_line(line: &str) -> Option<(ResourceId, ManagedOrigin)> {
     let words: Vec<String> = line.split('\t').map(unescape_word).collect();
     let [kind, name, origin] = words.as_slice() else { return None };
-    Some((ResourceId::new(kind, name), ManagedOrigin::parse(origin)?))
+    Some((ResourceId::new(kind, name), ManagedOrigin::from_word(origin)?))
 }
 
 /// `own_names` are escaped.

@@ -3,7 +3,8 @@
 use super::{
     ManagedOrigin, MemoryEntry, NodeMemory, PendingTrigger, RememberedEdit, StoredEntry, build_node_key, escape_word,
 };
-use crate::resource::shared::ResourceId;
+use crate::resource::shared::{Choice, ResourceId};
+use indexmap::IndexMap;
 use std::collections::BTreeMap;
 use suil_base::core::shell;
 
@@ -17,17 +18,10 @@ pub struct MemoryUpdate {
     contents: Vec<String>,
     /// The files that the node copies before the operation, each after the name of its copy.
     copies: Vec<[String; 2]>,
-    triggers: Vec<TriggerChange>,
+    /// By module and resource: the new pending trigger, or `None` to remove it.
+    triggers: IndexMap<(String, String), Option<PendingTrigger>>,
     /// The new JSON of the unproven runs. An empty text removes their file.
     unproven_runs: Option<String>,
-}
-
-#[derive(Clone, PartialEq, Eq, Debug)]
-struct TriggerChange {
-    module: String,
-    id: String,
-    /// `None` removes the trigger.
-    pending: Option<PendingTrigger>,
 }
 
 impl MemoryUpdate {
@@ -75,25 +69,20 @@ impl MemoryUpdate {
 
     /// Adds or replaces the pending trigger of a resource, before the operation.
     pub fn add_trigger(&mut self, module: &str, id: &str, trigger: &PendingTrigger) {
-        self.change_trigger(TriggerChange {
-            module: module.to_owned(),
-            id: id.to_owned(),
-            pending: Some(trigger.clone()),
-        });
+        self.change_trigger(module, id, Some(trigger.clone()));
     }
 
     /// Removes a pending trigger, after the operation.
     pub fn complete_trigger(&mut self, module: &str, id: &str) {
-        self.change_trigger(TriggerChange { module: module.to_owned(), id: id.to_owned(), pending: None });
+        self.change_trigger(module, id, None);
     }
 
     pub fn has_trigger(&self, module: &str, id: &str) -> bool {
-        self.triggers.iter().any(|change| change.module == module && change.id == id && change.pending.is_some())
+        self.triggers.get(&(module.to_owned(), id.to_owned())).is_some_and(Option::is_some)
     }
 
-    fn change_trigger(&mut self, change: TriggerChange) {
-        self.triggers.retain(|earlier| earlier.module != change.module || earlier.id != change.id);
-        self.triggers.push(change);
+    fn change_trigger(&mut self, module: &str, id: &str, pending: Option<PendingTrigger>) {
+        self.triggers.insert_before(self.triggers.len(), (module.to_owned(), id.to_owned()), pending);
     }
 
     /// Replaces the record of the unproven runs. `None` says that the node is proven.
@@ -103,7 +92,8 @@ impl MemoryUpdate {
         self.unproven_runs = Some(json.unwrap_or_default());
     }
 
-    /// The lines that it changes in the list of `memory`, each with the word for its origin there.
+    /// The lines of the list that this update changes, each with the origin that it has in `memory` (`gone` if it is not
+    /// there).
     pub fn list_earlier_lines<'a>(
         &'a self,
         memory: &'a NodeMemory,
@@ -120,7 +110,7 @@ impl MemoryUpdate {
         self.changes.extend(later.changes);
         self.contents.extend(later.contents);
         self.copies.extend(later.copies);
-        later.triggers.into_iter().for_each(|change| self.change_trigger(change));
+        later.triggers.into_iter().for_each(|((module, id), pending)| self.change_trigger(&module, &id, pending));
         self.unproven_runs = later.unproven_runs.or(self.unproven_runs.take());
     }
 
@@ -133,7 +123,7 @@ impl MemoryUpdate {
         self.build_scripts(node, "managed_after\n")
     }
 
-    /// The same, but the node writes its list only with a later change, or at [`MemoryUpdate::FLUSH`].
+    /// Like [`MemoryUpdate::scripts`], but the node writes its list only with a later change, or at [`MemoryUpdate::FLUSH`].
     pub fn deferred_scripts(&self, node: &str) -> [String; 2] {
         self.build_scripts(node, "managed_later\n")
     }
@@ -199,7 +189,7 @@ impl MemoryUpdate {
     /// The scripts that add and that remove pending triggers.
     fn build_trigger_scripts(&self) -> [String; 2] {
         let (mut added, mut completed) = (String::new(), String::new());
-        for TriggerChange { module, id, pending } in &self.triggers {
+        for ((module, id), pending) in &self.triggers {
             let key = format!("{}\t{}", escape_word(module), escape_word(id));
             match pending {
                 Some(trigger) => added += &format!("{key}\t{}\t{}\n", escape_word(&trigger.why), trigger.action_name()),

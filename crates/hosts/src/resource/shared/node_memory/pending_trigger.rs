@@ -1,7 +1,7 @@
 //! The triggers that were requested and have not run yet. The node itself stores them, so that every control machine finds them.
 
 use super::JsonEntry;
-use crate::resource::shared::{ResourceChange, ResourceId, TriggerAction};
+use crate::resource::shared::{Choice, ResourceChange, ResourceId, TriggerAction};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use suil_base::core::Mask;
@@ -20,11 +20,10 @@ impl PendingTrigger {
     /// Reads an entry of the node's list or of `facts/`.
     pub fn from_stored(why: String, action: Option<&str>) -> PendingTrigger {
         let action = match action {
-            Some("reload") => TriggerAction::Reload,
-            Some("run") => TriggerAction::Run,
+            Some(word) => TriggerAction::from_word(word).unwrap_or(TriggerAction::Restart),
             // In an entry of an older version, only the reason tells a reload from a restart.
             None if why.contains("` was begun and `reload ") => TriggerAction::Reload,
-            _ => TriggerAction::Restart,
+            None => TriggerAction::Restart,
         };
         PendingTrigger { action, why }
     }
@@ -47,11 +46,7 @@ impl PendingTrigger {
 
     /// The action as it is stored.
     pub fn action_name(&self) -> &'static str {
-        match self.action {
-            TriggerAction::Reload => "reload",
-            TriggerAction::Restart => "restart",
-            TriggerAction::Run => "run",
-        }
+        self.action.word()
     }
 
     /// True if it makes another trigger of the same resource needless. A restart includes a reload.

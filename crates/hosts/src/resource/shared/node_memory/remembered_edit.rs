@@ -39,29 +39,6 @@ impl RememberedEdit {
         build_resource(self.id.kind(), &self.path, &attributes, content, None)
     }
 
-    /// True if `new` is a later version of this edit, which would leave the text of this one in the file.
-    pub fn is_replaced_by(&self, new: &dyn Resource) -> bool {
-        let new_id = new.id();
-        if new_id.kind() != self.id.kind() || new_id.find_edited_file() != self.id.find_edited_file() {
-            return false;
-        }
-        let Ok(old) = self.to_resource() else { return false };
-
-        let read = |edit: &dyn Resource, key: &str| Some(edit.declaration().attributes.get(key)?.as_str()?.to_owned());
-        let find_first_word = |edit: &dyn Resource| {
-            let line = read(edit, "line").filter(|_| read(edit, "match").is_none())?;
-            line.split([' ', '\t', '=']).find(|word| !word.is_empty()).map(str::to_owned)
-        };
-        let find_text = |edit: &dyn Resource| read(edit, "text").or_else(|| read(edit, "with"));
-
-        if new_id == self.id {
-            // A `replace` with the same pattern has another text.
-            return find_text(&*old) != find_text(new);
-        }
-        // Two `line`s without `match` begin with the same word.
-        old.is_wanted() && find_first_word(&*old).is_some_and(|word| find_first_word(new) == Some(word))
-    }
-
     /// The arguments of `keep_before_edit`: the name of the copy, and the file.
     pub(super) fn name_copy(&self) -> [String; 2] {
         [build_node_key(self.id.as_str()), self.path.clone()]

@@ -1,10 +1,10 @@
-//! A trigger that the data has declared.
+//! A trigger that the data has declared, such as `restart_on`. The node remembers it so that `target` still reacts when `cause`
+//! is removed.
 
 use super::JsonEntry;
 use crate::resource::shared::{ResourceId, TriggerAction};
 use serde::{Deserialize, Serialize};
 
-/// It is needed when `cause` has left the data.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct RememberedTrigger {
     pub cause: ResourceId,

@@ -3,7 +3,7 @@
 use super::JsonEntry;
 use serde::{Deserialize, Serialize};
 
-/// It is needed to list the command when it has left the data.
+/// The node remembers it so that a plan can report the command once it has left the data.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct SetupCommand {
     /// The subject of its notes.

@@ -28,7 +28,7 @@ pub fn split_named_secret(text: &str) -> Option<(&str, &str)> {
     named.map(|(_, value)| text.split_at(text.len() - value.len())).find(|(name, value)| is_secret(name, value))
 }
 
-/// The same for a name at any place of the line, as in `stats auth admin:PASSWORD`.
+/// Like [`split_named_secret`], for a name at any place of the line, as in `stats auth admin:PASSWORD`.
 fn split_credential(text: &str) -> Option<(&str, &str)> {
     let is_comment = text.trim_start().starts_with(['#', ';']);
     let spaced = text
@@ -75,9 +75,9 @@ fn is_secret(name: &str, value: &str) -> bool {
     let word = value.trim_end_matches([',', ';']).trim();
     let path = word.trim_matches(['"', '\'']).trim_start_matches("unix:");
     // `passwd: files systemd` of nsswitch.conf.
-    let database = name.trim().eq_ignore_ascii_case("passwd:");
-    let file = FOLDERS.iter().any(|folder| path.starts_with(folder)) && !path.contains([' ', ',']);
-    !(database || is_switch_or_empty(word) || file)
+    let is_name_service = name.trim().eq_ignore_ascii_case("passwd:");
+    let is_file_name = FOLDERS.iter().any(|folder| path.starts_with(folder)) && !path.contains([' ', ',']);
+    !(is_name_service || is_switch_or_empty(word) || is_file_name)
 }
 
 #[cfg(test)]

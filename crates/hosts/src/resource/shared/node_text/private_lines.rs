@@ -32,15 +32,11 @@ pub fn cover_private_lines(
 
     for change in changes {
         let Some(text) = &mut change.diff.text else { continue };
-        let mut paths =
-            change.replaces.iter().map(|file| file.path.as_str()).chain(resource.claim().map(|(path, _)| path));
+        let paths = change.replaces.iter().map(|file| file.path.as_str()).chain(resource.claim().map(|(path, _)| path));
         let is_public = is_open && !paths.clone().any(|path| memory.has_secret_in(path));
         let sha256 = digest::sha256(text.before.as_bytes());
-        let is_own_text = paths.any(|path| {
-            memory
-                .find_note(&name_path_subject(path))
-                .is_some_and(|note| note.has_content(&sha256, found) == Some(true))
-        });
+        let mut notes = paths.filter_map(|path| memory.find_note(&name_path_subject(path)));
+        let is_own_text = notes.any(|note| note.has_content(&sha256, found) == Some(true));
 
         let mut covers = if is_public {
             cover_possible_secrets(&text.before, is_own_text)

@@ -18,7 +18,7 @@ pub const MADE_FROM_SECRET: &str = "‹not shown: made from a secret›";
 const COMPARED_LINES: usize = 200;
 
 /// Attributes with few possible values, none of which is a secret.
-const PLAIN: &[&str] = &["owner", "group", "mode", "uid", "gid", "ensure", "mounted"];
+const PUBLIC_ATTRIBUTES: &[&str] = &["owner", "group", "mode", "uid", "gid", "ensure", "mounted"];
 
 impl TextDiff {
     /// Returns both texts with every known secret masked, and the lines that must not be shown.
@@ -28,11 +28,12 @@ impl TextDiff {
     /// of unchanged lines: a later edit of the plan may replace them.
     pub fn redacted(&self, mask: &Mask) -> (String, String) {
         let masked = mask.apply(&self.after);
-        let secret =
+        let has_secret =
             self.has_had_secret || masked != self.after || self.covers.values().any(|cover| cover == MADE_FROM_SECRET);
-        if !secret && self.covers.is_empty() {
+        if !has_secret && self.covers.is_empty() {
             return (mask.apply(&self.before), masked);
         }
+
         let lines = LineDiff::new(&self.before, &self.after).list_lines();
         let with_tag = |tag| lines.iter().filter(move |change| change.tag() == tag);
         // The unchanged lines are wanted lines too, unless others also edit the file.
@@ -41,23 +42,29 @@ impl TextDiff {
         let added = added.filter(|line| !self.covers.contains_key(*line)).take(COMPARED_LINES);
         let added: Vec<String> = added.map(|line| mask.apply(line)).collect();
         let added: Vec<Vec<&str>> = added.iter().map(|line| split_words(line)).collect();
+
         let mut before = String::with_capacity(self.before.len());
         let mut after = String::with_capacity(self.after.len());
         for change in &lines {
             let (line, tag) = (change.value(), change.tag());
             let text = line.trim_end_matches(['\n', '\r']);
-            let own = tag == ChangeTag::Delete || tag == ChangeTag::Equal && self.shared;
+            let is_line_of_node = tag == ChangeTag::Delete || tag == ChangeTag::Equal && self.shared;
             let cover = match self.covers.get(text) {
                 _ if self.public_lines.contains(text) => None,
                 Some(cover) => Some(cover.as_str()),
-                None if own && secret && !text.trim().is_empty() && mask.apply(line) == line => Some(HIDDEN),
+                None if is_line_of_node && has_secret && !text.trim().is_empty() && mask.apply(line) == line => {
+                    Some(HIDDEN)
+                }
                 None => None,
             };
+
+            // A removed line shows the words that it has in common with the line that replaces it.
             let cover = cover.map(|cover| match tag == ChangeTag::Delete && cover == HIDDEN {
-                true if !secret && is_ordinary_change(text, &added) => text.to_owned(),
+                true if !has_secret && is_ordinary_change(text, &added) => text.to_owned(),
                 true => hide_differing_part(&mask.apply(text), &added),
                 false => cover.to_owned(),
             });
+
             let shown = cover.map(|cover| format!("{cover}{}", if line.ends_with('\n') { "\n" } else { "" }));
             let shown = shown.as_deref().unwrap_or(line);
             if tag != ChangeTag::Insert {
@@ -140,23 +147,22 @@ impl ResourceDiff {
         output
     }
 
-    /// Returns the attributes without values of the node that may be an earlier secret: those of diffs with a secret,
-    /// and those with the name of a secret, such as `password=…`. The mask handles the secrets of this run.
+    /// Returns the attributes, and hides each old value that may be an earlier secret: all old values of a diff with a secret,
+    /// and any value with the name of a secret, such as `password=…`. The mask handles the secrets of this run.
     pub fn redacted_attributes(&self, mask: &Mask) -> Vec<AttributeDiff> {
         let has_secret = |text: &str| mask.apply(text) != text;
         let wants_secret = |attribute: &AttributeDiff| attribute.after.as_deref().is_some_and(has_secret);
-        let beside =
+        let diff_has_secret =
             self.attributes.iter().any(wants_secret) || self.text.as_ref().is_some_and(|text| has_secret(&text.after));
+
+        let cover = |value: &str| if has_secret(value) { value } else { HIDDEN }.to_owned();
         let redact = |attribute: &AttributeDiff| {
-            let plain = attribute.name.split(' ').next_back().is_some_and(|name| PLAIN.contains(&name));
-            let before = attribute.before.as_deref().map(|before| match beside && !plain && !has_secret(before) {
-                true => HIDDEN.to_owned(),
-                false => cover_named_secrets(before, &|value| match has_secret(value) {
-                    true => value.to_owned(),
-                    false => HIDDEN.to_owned(),
-                })
-                .into_owned(),
-            });
+            let is_public = attribute.name.split(' ').next_back().is_some_and(|name| PUBLIC_ATTRIBUTES.contains(&name));
+            let before =
+                attribute.before.as_deref().map(|before| match diff_has_secret && !is_public && !has_secret(before) {
+                    true => HIDDEN.to_owned(),
+                    false => cover_named_secrets(before, &cover).into_owned(),
+                });
             AttributeDiff { before, ..attribute.clone() }
         };
         self.attributes.iter().map(redact).collect()

@@ -1,5 +1,6 @@
-//! Requests for many files as a few short ones. They give the two usual answers: a regular file with the wanted digest, and
-//! a path in a missing folder. Each other file is requested by itself afterwards.
+//! Speeds up reading many files by asking about hundreds of them in one request, a bundle. A bundle settles the two usual
+//! cases: a regular file with the wanted digest, and a path in a missing folder. Every other file is requested by itself
+//! afterwards.
 
 use super::path_answer::Inode;
 use super::{PATH_FACT, PathState, PathType, is_below, parent_folder, request_parent};
@@ -55,7 +56,7 @@ impl<'a> BundledRequests<'a> {
 
     /// Replaces the answers to the bundles by those about their files. Returns the requests that have no answer yet.
     pub fn unbundle(&self, facts: &mut Facts) -> Vec<FactRequest> {
-        let mut open = Vec::new();
+        let mut unanswered = Vec::new();
         for (bundle, request) in self.bundles.iter().zip(&self.requests) {
             let fact: BundleFact = facts.read(request).unwrap_or_default();
             facts.answers.remove(request);
@@ -68,11 +69,11 @@ impl<'a> BundledRequests<'a> {
                 let stat = stats.get(name).filter(|_| is_same || sums.get(name) == Some(&file.sha256));
                 match file.find_state(stat.copied(), facts) {
                     Some(state) => facts.put(file.request, &state),
-                    None => open.push(file.request.clone()),
+                    None => unanswered.push(file.request.clone()),
                 }
             }
         }
-        open
+        unanswered
     }
 }
 

@@ -97,11 +97,11 @@ pub struct PathState {
     pub sha256: Option<String>,
     pub content: Option<Vec<u8>>,
     pub size: u64,
-    /// The number of other names of a file.
+    /// The number of further hard links to a file.
     pub other_links: u64,
     /// The time of the last change, in seconds since 1970.
     pub changed_at: Option<i64>,
-    /// The user and the group of the session.
+    /// The uid and the gid with which suil's session runs on the node.
     pub me: (String, String),
     /// Only in a simulation: the `creates` of a command does not say whether it is a file or a folder.
     pub is_type_guessed: bool,
@@ -118,7 +118,7 @@ impl PathState {
         }
     }
 
-    /// The line of a plan about the other names of a file that is replaced.
+    /// The remark in a plan that replacing the file separates it from its other hard links.
     pub fn describe_hard_links(&self) -> Vec<(&'static str, String)> {
         let text = format!("{} cut off, with the old content", self.other_links);
         (self.other_links > 0).then_some(("hard links", text)).into_iter().collect()

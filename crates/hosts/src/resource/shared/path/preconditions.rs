@@ -10,15 +10,12 @@ use suil_base::core::{Problem, shell};
 
 /// Adds the place of `resource` to a problem.
 pub fn add_place(resource: &dyn Resource, problem: Problem) -> Problem {
-    match resource.place() {
-        Some(place) => problem.at(place),
-        None => problem,
-    }
+    Problem { place: resource.place().or(problem.place), ..problem }
 }
 
 /// A fact is unknown, so no decision is possible.
-pub fn unknown_state_problem(resource: &dyn Resource, words: &str) -> Problem {
-    resource.problem("its state is unknown").note(format!("the node reported: {words}"))
+pub fn unknown_state_problem(resource: &dyn Resource, reason: &str) -> Problem {
+    resource.problem("its state is unknown").note(format!("the node reported: {reason}"))
 }
 
 /// The path has another type. suil never removes it to make room.
@@ -82,7 +79,7 @@ pub fn check_parent(
         PathType::Missing if effects.is_filled(folder) => expect_from("an earlier operation"),
         PathType::Missing if effects.any_package() => expect_from("a package"),
         PathType::Missing => {
-            let owner = resource.declaration().attributes.get("owner").and_then(|owner| owner.as_str());
+            let owner = resource.declaration().read_ownership().owner;
             let owner = owner.filter(|owner| folder.starts_with(&format!("/home/{owner}/")));
             let attributes = owner.map(|owner| format!(": {{owner: {owner}}}")).unwrap_or_default();
             Err(resource
@@ -114,8 +111,8 @@ impl RemovalCommand {
     }
 }
 
-/// The change for a path that should be and is absent, if an earlier operation may create it. Otherwise there is no
-/// change.
+/// For a path that is missing and should stay missing: the conditional removal that is needed if an earlier operation may
+/// create it.
 pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: RemovalCommand) -> Vec<ResourceChange> {
     if !effects.may_bring_file(path) && !effects.may_bring_skeleton(path) {
         return Vec::new();
@@ -134,7 +131,7 @@ pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: Rem
     }]
 }
 
-/// Names the operation that may bring a file at `path`, and the time at which that is known.
+/// Returns two phrases for the plan: the operation that may create a file at `path`, and when suil will know whether it has.
 pub fn name_bringer(path: &str, effects: &PlannedEffects) -> (&'static str, &'static str) {
     match effects.is_filled(path) || effects.may_bring_skeleton(path) {
         true => ("an earlier operation", "known only after its folder is filled"),
@@ -154,7 +151,7 @@ pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> 
         title: format!("remove {path}{through}"),
         diff: ResourceDiff::of("ensure", Some(&found.kind.noun()), Some("absent")),
         action: OperationAction::script(command.to_script(path)),
-        replaces: (found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found)).into_iter().collect(),
+        replaces: Vec::from_iter((found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found))),
         undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },
         guards_access: found.is_access_path(path),
         ..ResourceChange::default()
@@ -162,9 +159,8 @@ pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> 
 }
 
 fn build_removal_undo(path: &str, command: RemovalCommand) -> Undo {
-    if command == RemovalCommand::WholeFolder {
-        Undo::of_removals()
-    } else {
-        Undo::saves([NodeState::Entry(path.to_owned())])
+    match command {
+        RemovalCommand::WholeFolder => Undo::of_removals(),
+        _ => Undo::saves([NodeState::Entry(path.to_owned())]),
     }
 }

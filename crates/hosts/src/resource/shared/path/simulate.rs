@@ -12,6 +12,7 @@ pub fn simulate_state(facts: &mut Facts, request: &FactRequest, change: impl Fn(
             *answer = FactAnswer::Known(FactFields::default());
         }
     });
+
     simulate_known_state(facts, path, change);
 }
 
@@ -24,7 +25,8 @@ pub fn simulate_known_state(facts: &mut Facts, path: &str, change: impl Fn(&mut 
     });
 }
 
-/// Frees the content of a file that only one resource asks about. A large folder would be in memory once more.
+/// Drops the simulated content of a file if only one request is about it. Otherwise all files of a large folder would be in
+/// memory twice.
 pub fn forget_content(facts: &mut Facts, path: &str) {
     let mut details = Vec::new();
     facts.update(PATH_FACT, path, |arguments, _| details.push(arguments.get(1).cloned()));

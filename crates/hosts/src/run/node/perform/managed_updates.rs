@@ -2,7 +2,9 @@
 
 use crate::node::NodeFailureReason;
 use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory, UnfinishedUndo, escape_word};
-use crate::plan::{Operation, OperationVerb, ReplacedFile, Resource, ResourceId, ScopeRules, removal, shared_content};
+use crate::plan::{
+    Choice, Operation, OperationVerb, ReplacedFile, Resource, ResourceId, ScopeRules, removal, shared_content,
+};
 use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
 use crate::run::node::journal::journal_records::format_record;
