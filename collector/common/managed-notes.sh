@@ -25,12 +25,13 @@ managed_note() {
 # managed_intend LINES: notes the lines `KIND NAME PATH` whose paths are missing, and waits until they are on the disk.
 managed_intend() {
     [ -n "${managed_notes:-}" ] || return 0
+    local managed_outer_ifs="$IFS"
     IFS=$lib_newline
     set -f
     for managed_line in $1; do
         managed_exists "${managed_line##*"$fact_tab"}" || printf '?\t%s\n' "$managed_line" || break
     done 2>/dev/null >>"$managed_notes" || :
-    unset IFS
+    IFS=$managed_outer_ifs
     set +f
     sync_files "$managed_notes" 2>/dev/null || :
 }

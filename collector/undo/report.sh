@@ -46,7 +46,7 @@ journal_describe_state() {
         return
     fi
     journal_unescape "${journal_key%"$fact_tab"*}"
-    unset IFS
+    IFS=" $fact_tab$lib_newline"
     set +f
     service_known=''
     "state_read_${1%%"$fact_tab"*}" "$journal_text" 2>/dev/null || echo @unread

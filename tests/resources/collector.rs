@@ -55,3 +55,11 @@ fn each_function_that_rust_names_exists() {
     names.retain(|name| !library.contains(&format!("\n{name}() ")));
     assert_eq!(names, Vec::<String>::new());
 }
+
+/// Many functions save `$IFS`, which fails under `set -u` once any other function has unset it.
+#[test]
+fn no_function_unsets_the_field_separator() {
+    for path in crate::common::files::list_collector_files() {
+        assert!(!std::fs::read_to_string(&path).expect("a script").contains("unset IFS"), "{path:?}");
+    }
+}
