@@ -16,7 +16,7 @@ use crate::ui::ExitKind;
 use suil_base::core::Problems;
 
 /// Help text: how the command line names a recorded run.
-const RUN_NAMES: &str = "Name a run by its id, by a unique prefix of the id, by `latest`, or by `-1` for the one \
+pub const RUN_NAMES: &str = "Name a run by its id, by a unique prefix of the id, by `latest`, or by `-1` for the one \
                          before the latest, `-2` for the one before that.";
 
 /// The result of a command: an exit code, or all problems of the stage that failed.

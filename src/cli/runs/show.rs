@@ -1,7 +1,7 @@
 //! `suil runs show`.
 
-use crate::cli::RUN_NAMES;
 use crate::commands::CliResult;
+use crate::commands::RUN_NAMES;
 use crate::commands::hosts::{
     report_file::{self, ReportFile},
     show_host_run,

@@ -17,7 +17,7 @@ fn parse_user(text: &str) -> Result<String, String> {
 
 impl LoginArgs {
     /// The context of a command that logs in as this user.
-    pub fn to_context(self, context: &CliContext) -> CliContext {
-        CliContext { login_user: self.login_user, ..context.clone() }
+    pub fn to_context(&self, context: &CliContext) -> CliContext {
+        CliContext { login_user: self.login_user.clone(), ..context.clone() }
     }
 }
