@@ -56,6 +56,7 @@ mod password_logins;
 mod patch_day;
 mod plan_reviews;
 mod plans_elsewhere;
+mod postgresql_replicas;
 mod private_secrets;
 mod private_text;
 mod pruned_packages;

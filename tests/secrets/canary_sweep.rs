@@ -63,7 +63,8 @@ fn the_stock_modules_hide_each_secret() {
     let node = CanaryNode::start();
     let mut leaks = Vec::new();
 
-    for (module, case) in read_table("modules").as_map().expect("modules") {
+    for (title, case) in read_table("modules").as_map().expect("modules") {
+        let module = title.split(' ').next().expect("a module");
         node.run(read_text(case, "before"));
         let mut data = case.get("data").expect("data").to_json_line();
         if let Some(path) = case.get("key_file").and_then(PlainValue::as_str) {
@@ -92,7 +93,8 @@ fn the_sweep_has_data_for_each_secret_field_of_the_stock_modules() {
     }
 
     let mut swept = BTreeSet::new();
-    for (module, case) in read_table("modules").as_map().expect("modules") {
+    for (title, case) in read_table("modules").as_map().expect("modules") {
+        let module = title.split(' ').next().expect("a module");
         let fields = case.get("fields").and_then(PlainValue::as_list).expect("fields");
         swept.extend(fields.iter().filter_map(PlainValue::as_str).map(|field| format!("{module} {field}")));
     }

@@ -91,6 +91,10 @@ def check_logins(config, at, rules, kept, access, server):
         needs = [server],
     )
     login = health_check("postgresql", run = on_server(at) + "ask 'SELECT 1;'", needs = [server], automatic = True)
+
+    # The accounts of a replica are checked on its primary.
+    if config.replica_of:
+        return [removed, login]
     return [removed, check_accounts(config, at, access), check_roles(config, at, server), login]
 
 # An administrator may have closed an account on purpose, and suil knows no password outside the data. So it changes

@@ -82,4 +82,12 @@ Config = schema(
         default = [],
         doc = "rights of users who do not own the database",
     ),
+    replica_of = t.object(
+        address = t.host(doc = "address or host name of the primary"),
+        port = t.port(default = 5432, doc = "port of the primary"),
+        user = t.string(pattern = NAME, doc = "user of the primary that has the option `replication`"),
+        password = t.secret(doc = "password of that user"),
+        optional = True,
+        doc = "makes the server a read-only replica, which gets its users, databases and grants from the primary",
+    ),
 )

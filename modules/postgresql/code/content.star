@@ -20,11 +20,11 @@ def list_content(config):
     rights = [grant("%s on %s" % (d.owner, d.name), on = d.name, to = d.owner, rights = "all", **SERVER) for d in own]
     rights += [give(g) for g in sorted(list_kept_grants(config), key = lambda g: g.rights != "all")]
     gone = [database_user(u.name, ensure = "absent", **SERVER) for u in config.users if u.absent]
-    return [users, [make_database(d) for d in config.databases], rights, gone]
+    return users + [part for d in config.databases for part in make_database(d)] + rights + gone
 
 def make_database(d):
     if d.absent:
-        return database(d.name, ensure = "absent", purge = d.purge or None, **SERVER)
+        return [database(d.name, ensure = "absent", purge = d.purge or None, **SERVER)]
     fields = {"owner": d.owner, "encoding": d.encoding, "collation": d.collation, "extensions": d.extensions}
     return [
         database(d.name, **(SERVER | fields)),

@@ -41,6 +41,7 @@ def on_debian(config):
         folder = "/etc/postgresql/%d/main" % version,
         programs = "/usr/lib/postgresql/%d/bin" % version,
         data = "/var/lib/postgresql/%d/main" % version,
+        password_file = "/etc/postgresql/%d/main/suil-replica.pgpass" % version,
         unit = "postgresql@%d-main" % version,
     )
 
@@ -58,4 +59,5 @@ def on_redhat(config):
     include = line(main, line = "include_dir = 'conf.d'", match = "^include_dir\\b", needs = [made])
     installation = [package("postgresql-server", "postgresql-contrib"), made, parts, include]
     paths = {"folder": folder, "programs": "/usr/bin", "data": folder}
+    paths["password_file"] = "/var/lib/pgsql/suil-replica.pgpass"
     return struct(installation = installation, unit = "postgresql", **paths)

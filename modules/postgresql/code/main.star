@@ -4,6 +4,8 @@ load("checks.star", "check_cluster", "check_data", "check_logins", "check_paths"
 load("checks.star", "list_tls_files")
 load("content.star", "list_content")
 load("layout.star", "AT_START", "find_layout")
+load("replica.star", "check_promotion", "check_replica_data", "check_streaming", "clone_primary")
+load("replica.star", "find_settings_path", "format_connection", "write_password")
 
 # A rule for the socket or for localhost, without options, which may contain a password. awk reads this pattern, too.
 LOCAL_RULE = (
@@ -14,6 +16,7 @@ LOCAL_RULE = (
 def resources(config):
     config = mapping(config, access = split_by_source(config.access))
     check_data(config)
+    check_replica_data(config)
     at = find_layout(config)
     settings = size_memory(config) | config.settings | {"listen_addresses": ",".join(config.listen)}
     start_path = at.folder + "/conf.d/suil-start.conf"
@@ -24,7 +27,10 @@ def resources(config):
     rules = render("pg_hba.conf.j2", config, keeps_local_rules = bool(kept))
     owner = {"owner": "postgres", "group": "postgres", "mode": "0640"}
     access = file(at.folder + "/pg_hba.conf", content = rules, keep_lines = kept, **owner)
-    files = [at_start, others, access]
+    primary = config.replica_of
+    replica_files = write_replica_files(primary, at) if primary else []
+    files = [at_start, others, access] + replica_files
+    content = [] if primary else list_content(config)
 
     # Another module or a program on the node renews the files for TLS.
     tls = ["file " + (path if path.startswith("/") else at.data + "/" + path) for path in list_tls_files(config)]
@@ -34,7 +40,7 @@ def resources(config):
         running = True,
         enabled = None if "@" in at.unit else True,
         restart_on = [at_start],
-        reload_on = [others, access] + tls,
+        reload_on = [others, access] + replica_files + tls,
         check = check_paths(config, at),
         settings = describe_rules(at, rules),
         public_settings = True,
@@ -49,12 +55,18 @@ def resources(config):
         check_cluster(config, at, port, files + [server]),
         files,
         wait_for_addresses(at.unit, config.listen),
+        clone_primary(primary, at) if primary else check_promotion(at, content),
         server,
         check_server(config, at, settings, [at_start, others, server]),
         choose_cluster(at) if config.suil.family == "debian" else None,
-        list_content(config),
+        content,
         check_logins(config, at, rules, kept, access, server),
+        check_streaming(primary, at, replica_files + [server]) if primary else None,
     ]
+
+def write_replica_files(primary, at):
+    settings = {"primary_conninfo": format_connection(primary, at)}
+    return [write_password(primary, at), write_settings(at, find_settings_path(at), settings)]
 
 def choose_cluster(at):
     library = script("choose-cluster.sh", folder = at.folder)

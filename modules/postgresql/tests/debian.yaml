@@ -30,6 +30,7 @@ resources:
         local    replication  all       peer
         host     shop  shop,report  10.20.0.0/24  scram-sha-256
   - unit postgresql@15-main.service.d/suil-network.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql@15-main: {running: true}
   - in_force settings of PostgreSQL
   - in_force addresses of PostgreSQL

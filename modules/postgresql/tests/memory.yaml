@@ -17,6 +17,7 @@ resources:
         # Written by suil.
         effective_cache_size = '6GB'
   - file /etc/postgresql/15/main/pg_hba.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql@15-main
   - in_force settings of PostgreSQL
   - command choice of the cluster in /etc/postgresql/15/main

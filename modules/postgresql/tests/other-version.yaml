@@ -8,6 +8,7 @@ resources:
   - file /etc/postgresql/16/main/conf.d/suil-start.conf
   - file /etc/postgresql/16/main/conf.d/suil.conf
   - file /etc/postgresql/16/main/pg_hba.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql@16-main
   - in_force settings of PostgreSQL
   - command choice of the cluster in /etc/postgresql/16/main

@@ -10,6 +10,7 @@ resources:
   - file /var/lib/pgsql/data/conf.d/suil-start.conf
   - file /var/lib/pgsql/data/conf.d/suil.conf
   - file /var/lib/pgsql/data/pg_hba.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql: {running: true, enabled: true}
   - in_force settings of PostgreSQL
   - in_force logins to PostgreSQL

@@ -11,6 +11,7 @@ resources:
   - file /etc/postgresql/15/main/conf.d/suil-start.conf
   - file /etc/postgresql/15/main/conf.d/suil.conf
   - file /etc/postgresql/15/main/pg_hba.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql@15-main
   - in_force settings of PostgreSQL
   - command choice of the cluster in /etc/postgresql/15/main

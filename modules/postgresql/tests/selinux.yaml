@@ -12,6 +12,7 @@ resources:
   - file /var/lib/pgsql/data/conf.d/suil-start.conf
   - file /var/lib/pgsql/data/conf.d/suil.conf
   - file /var/lib/pgsql/data/pg_hba.conf
+  - in_force PostgreSQL is no longer a replica
   - service postgresql
   - in_force settings of PostgreSQL
   - in_force logins to PostgreSQL

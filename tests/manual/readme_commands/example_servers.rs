@@ -13,8 +13,13 @@ use std::process::Command;
 use suil_base::core::OrderBy;
 
 /// The name of each server in the pages, and its address there.
-const SERVERS: [(&str, &str); 4] =
-    [("web-01", "192.0.2.10"), ("web-02", "192.0.2.11"), ("web-03", "192.0.2.12"), ("db-01", "192.0.2.20")];
+const SERVERS: [(&str, &str); 5] = [
+    ("web-01", "192.0.2.10"),
+    ("web-02", "192.0.2.11"),
+    ("web-03", "192.0.2.12"),
+    ("db-01", "192.0.2.20"),
+    ("db-02", "192.0.2.21"),
+];
 
 #[test]
 #[ignore = "needs the fleet"]

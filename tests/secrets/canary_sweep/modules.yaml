@@ -1,4 +1,4 @@
-# The data of each stock module that accepts secrets. `fields` are those that have a `SECRET`.
+# The data of each stock module that accepts secrets. `fields` are those that have a `SECRET`. A title begins with its module.
 
 accounts:
   fields: ["users[].password", "users[].plain_password"]
@@ -49,6 +49,12 @@ nginx:
 postgresql:
   fields: ["users[].password"]
   data: {users: [{name: shop, password: SECRET}]}
+postgresql as a replica:
+  before: |
+    systemctl stop postgresql@15-main && mv /var/lib/postgresql/15/main /var/lib/postgresql/15/earlier
+    pg_createcluster 15 primary --port 5440 --start -- --auth=trust
+  fields: [replica_of.password]
+  data: {replica_of: {address: 127.0.0.1, port: 5440, user: postgres, password: SECRET}}
 valkey:
   fields: [password]
   data: {password: SECRET}

@@ -25,6 +25,7 @@ use super::declared_resources::{DeclaredResources, has_parts};
 use super::module_input::ModuleInput;
 use crate::resource::access_paths::is_firewall_file;
 use crate::resource::accounts::owned_data::OwnedDataFact;
+use crate::resource::databases::database_server::{is_in_postgresql, is_replica_settings};
 use crate::resource::files::directory;
 use crate::resource::files::shared_content::{list_own_digests, request_digest};
 use crate::resource::path::{PathDigest, is_below};
@@ -143,6 +144,7 @@ impl Leftovers {
         let exclusive =
             Vec::from_iter(modules.iter().filter_map(|(_, one)| Some((one.id(), find_exclusive_folder(&***one)?))));
         let sparing = Vec::from_iter(exclusive.iter().map(|(id, folder)| (id, folder.spare_formerly_empty(list))));
+        let is_replica = declared.resources.iter().any(is_replica_settings);
         for (id, origin) in list.iter().filter(|(id, _)| !declared.has(id)) {
             let Some(Removal { resource: removal, rule, rank }) = build_removal(id) else { continue };
             let spared = removal.as_scoped().and_then(|scoped| scoped.spare_declared(modules));
@@ -172,6 +174,7 @@ impl Leftovers {
             let (guard, mut kept, mut own_digests) = (rule.guard, None, Vec::new());
             match guard {
                 _ if is_spared_folder => kept = Some(SPARED),
+                _ if is_replica && is_in_postgresql(&*removal) => kept = Some("a replica gets it from its primary"),
                 _ if id.footprint().paths.iter().any(|path| is_firewall_file(path)) => {
                     kept = Some("the firewall needs it")
                 }

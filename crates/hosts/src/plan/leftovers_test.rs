@@ -156,6 +156,21 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
 }
 
 #[test]
+fn a_primary_that_becomes_a_replica_removes_no_users_or_grants() {
+    let count_removals = |declared: &[Arc<dyn Resource>]| {
+        let list = "database_user\tshop\tmade\ngrant\treport on shop\tmade\ndatabase_user\tblog@localhost\tmade\n";
+        let mut leftovers = find(list, declared, false);
+        leftovers.prune = true;
+        leftovers.list_removed_entries().count()
+    };
+    assert_eq!(count_removals(&[]), 3);
+
+    // The user of MariaDB is still removed.
+    let settings = resource("file", "/etc/postgresql/15/main/conf.d/suil-replica.conf", "content: x");
+    assert_eq!(count_removals(&[settings]), 1);
+}
+
+#[test]
 fn the_files_of_the_firewall_stay_with_its_service() {
     let list = "file\t/etc/nftables.conf\tmade\nunit\tnftables.service.d/suil.conf\tmade\nservice\tnftables\tmade\n";
     let mut leftovers = find(list, &[], false);

@@ -172,7 +172,7 @@ pack_postgresql() {
 
     package postgresql-server "$version" postgresql
     add_account postgres /var/lib/pgsql /bin/bash
-    for name in initdb pg_controldata pg_ctl postgres; do put_link "/usr/lib/postgresql/$version/bin/$name" "/usr/bin/$name"; done
+    for name in initdb pg_basebackup pg_controldata pg_ctl postgres; do put_link "/usr/lib/postgresql/$version/bin/$name" "/usr/bin/$name"; done
     for name in '' /data /backups; do put_folder "/var/lib/pgsql$name" 700 postgres:postgres; done
     echo 'd /run/postgresql 0755 postgres postgres' | put /usr/lib/tmpfiles.d/postgresql.conf
     rpm_after='systemd-tmpfiles --create postgresql.conf'

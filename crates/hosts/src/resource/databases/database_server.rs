@@ -1,7 +1,7 @@
 //! Database servers on a node: the queries about their state, and the statements that change it. Both go through the
 //! server's local socket, as the server's own user.
 
-use crate::resource::shared::{Choice, FileContent, OperationAction, Resource, ResourceAttributes};
+use crate::resource::shared::{Choice, FileContent, OperationAction, Resource, ResourceAttributes, ResourceId};
 use suil_base::core::{Problem, digest, secret_digest};
 
 /// The kind of request for the result of a query.
@@ -19,6 +19,16 @@ pub enum DatabaseServer {
 pub fn find_server_unit(resource: &dyn Resource) -> Option<String> {
     let query = resource.requests().into_iter().find(|request| request.kind == SQL_FACT)?;
     Some(format!("{}.service", query.args.first()?))
+}
+
+/// True for a database, a user or a grant of PostgreSQL.
+pub fn is_in_postgresql(resource: &dyn Resource) -> bool {
+    find_server_unit(resource).as_deref() == Some("postgresql.service")
+}
+
+/// True for the file that the module `postgresql` declares for `replica_of`. Such a server accepts no statements that write.
+pub fn is_replica_settings(id: &ResourceId) -> bool {
+    id.name().ends_with("/conf.d/suil-replica.conf")
 }
 
 impl DatabaseServer {
