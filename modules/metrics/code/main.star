@@ -18,7 +18,8 @@ def install_package(config, arguments):
     line = quote.environment(join_words(arguments, quote.environment))
     settings = file(PACKAGE_SETTINGS, content = "# Written by suil.\nARGS=%s\n" % line)
     return [
-        package(PACKAGE),
+        # It recommends scripts for further metrics, which bring their own timers and tools such as ipmitool.
+        package(PACKAGE, recommends = False),
         keep_addresses("metrics", PACKAGE, PACKAGE_SETTINGS, [settings]),
         check_earlier_arguments(arguments, [PACKAGE_SETTINGS], settings),
         settings,

@@ -1,7 +1,7 @@
 config: {listen: ":9100", collectors: [systemd], without: [nfs, nfs], textfiles: /var/lib/metrics}
 resources:
   - directory /var/lib/metrics
-  - package prometheus-node-exporter
+  - package prometheus-node-exporter: {recommends: false}
   - in_force arguments of node_exporter before suil
   - file /etc/default/prometheus-node-exporter:
       content: |
