@@ -336,3 +336,19 @@ fn nginx_answers_while_its_upstreams_restart_one_after_the_other() {
     workspace.suil(&["apply", "--node", NODE, "--take-over", "nginx", "--confirm"]).expect(0);
     assert_eq!(run_on_node(NODE, script), "200 200 200 200 ");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn health_is_asked_at_an_address_that_only_the_program_knows() {
+    let mut shop = Shop::new(&[NODE]);
+    shop.publish("one", "echo 'exec python3 -m http.server -b 127.0.0.2 -d /var/lib/shop 8000' >start");
+    run_on_node(NODE, "echo 127.0.0.2 shop >>/etc/hosts");
+    shop.apply("run: sh start, ports: [8000], health: /", NODE).expect(0);
+
+    // This change breaks the application without a restart, so only the health check can notice it.
+    let role = shop.workspace.read("data/roles/web.yaml").replace("[apps]", "[apps, resources]");
+    let command = "{run: chmod 0 /var/lib/shop, undo: chmod 755 /var/lib/shop, unless: find /var/lib/shop -prune -perm 0 | grep .}";
+    shop.workspace.role(&format!("{role}resources:\n  command close the folder: {command}\n"));
+    let failed = shop.workspace.apply(NODE, 1);
+    assert!(failed.stderr.contains("answered 200 before the run"), "{}", failed.stderr);
+}

@@ -1,4 +1,4 @@
-load("health.star", "format_health_url")
+load("health.star", "asks_own_port", "format_address_search", "format_health_url")
 load("release.star", "find_ssh_server")
 load("units.star", "add_exec", "name_process")
 
@@ -81,4 +81,8 @@ def check_health(config, item, server):
     url = format_health_url(config, item) if item.health else ""
     if not url.startswith(("http://", "https://")) or '"' in url or url.split() != [url]:
         return None
-    return health_check("apps." + item.name, url = url, needs = [server], automatic = True)
+    if not asks_own_port(item):
+        return health_check("apps." + item.name, url = url, needs = [server], automatic = True)
+
+    listing = 'address=$(%s)\nprintf "%%s %%s\\n" %s "${address%%:}"' % (format_address_search(item), quote.shell(url))
+    return health_check("apps." + item.name, urls = listing, needs = [server], automatic = True)

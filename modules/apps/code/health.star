@@ -17,12 +17,24 @@ def build_start_test(config, item, is_own_service = True):
     has_proxy = any([name.lower().endswith("_proxy") for name in list(item.environment) + list(item.secrets)])
     options = "-fsg" if any([char in item.health for char in "[]{}".elems()]) else "-fs"
     options += " --noproxy localhost,127.0.0.1,::1" if has_proxy else ""
+    if asks_own_port(item):
+        options += ' --connect-to "::$$(%s)"' % format_address_search(item).replace("$", "$$")
     request = "curl %s -o /dev/null %s" % (options, quote.unit(format_health_url(config, item)))
 
     # systemd's socket accepts the request even after the program has exited, so each attempt needs a limit.
     if item.socket:
         return "n=1; until %s -m $$n; do n=$$((n + 1)); sleep 0.2;%s done" % (request, exit_test)
     return "until %s; do sleep 1;%s done" % (request, exit_test)
+
+# True if `health` is a path on a port that the program opens itself.
+def asks_own_port(item):
+    return (item.health or "").startswith("/") and not item.socket
+
+# A command that prints the address on which the application's user listens, and a colon. The program may have read that
+# address from a file. For a socket on all addresses it may print nothing, and the address of the URL is asked.
+def format_address_search(item):
+    sockets = 'ss -Hltne "sport = :%d" | grep -w "uid:$(id -u %s)"' % (item.ports[0], item.user or item.name)
+    return sockets + ' | tr -s " " | cut -d " " -f 4 | grep -om 1 "^[][0-9a-f.:]*:"'
 
 def format_health_url(config, item):
     # In an address, these codes mean the same as the characters, which sh would replace.
@@ -33,7 +45,7 @@ def format_health_url(config, item):
         return "http://%s%s" % (item.socket.replace("0.0.0.0", "127.0.0.1").replace("[::]", "[::1]"), url)
     return "http://%s:%d%s" % (find_listening_address(config, item), item.ports[0], url)
 
-# An application that listens on one of the node's addresses does not answer at 127.0.0.1.
+# An application that the data binds to one of the node's addresses may accept no other host in a request.
 def find_listening_address(config, item):
     lines = [item.run] + ["--%s=%s" % pair for pair in item.environment.items()]
     words = " ".join(lines).replace("=", " ").replace("tcp://", "").replace('"', "").replace("'", "").split()

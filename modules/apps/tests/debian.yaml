@@ -37,7 +37,7 @@ resources:
         User=wiki
         WorkingDirectory=/opt/wiki/current
         ExecStart=/bin/sh -c 'exec ./wiki --port 80 --greeting \"it\'s 100%%\"'
-        ExecStartPost=/bin/sh -c 'until curl -fs -o /dev/null "http://127.0.0.1:80/status?of=web&all=%%241"; do sleep 1; kill -0 $$MAINPID 2>/dev/null || test -e /proc/$$MAINPID/status || exit; done'
+        ExecStartPost=/bin/sh -c 'until curl -fs --connect-to "::$$(ss -Hltne "sport = :80" | grep -w "uid:$$(id -u wiki)" | tr -s " " | cut -d " " -f 4 | grep -om 1 "^[][0-9a-f.:]*:")" -o /dev/null "http://127.0.0.1:80/status?of=web&all=%%241"; do sleep 1; kill -0 $$MAINPID 2>/dev/null || test -e /proc/$$MAINPID/status || exit; done'
         TimeoutStartSec=60
         Environment="WIKI_NAME=a \"b\" $c"
         EnvironmentFile=/etc/suil-apps/wiki.env
@@ -62,7 +62,7 @@ resources:
   - old_releases /opt/wiki: {current: 1b31c24c216a}
   - in_force settings of wiki.service
   - in_force ports of wiki
-  - health_check apps.wiki: {url: "http://127.0.0.1:80/status?of=web&all=%241"}
+  - health_check apps.wiki
   - user www-data
   - directory /opt/hook
   - directory /var/lib/hook: {mode: "0750"}
