@@ -203,6 +203,11 @@ unpack_tree() {
         return
     fi
     tar $unpack_flag -xf "$1" -C tree || fail 'the archive cannot be unpacked'
+
+    # The files that suil has packed all have this time. Web servers need the real one to tell browsers of a change.
+    TZ=UTC0 touch -t 197001022359.59 before-no-time
+    TZ=UTC0 touch -t 197001030000.00 no-time
+    find tree -type f -newer before-no-time ! -newer no-time -exec touch '{}' +
 }
 
 # unpack_matches NAME PATTERN…

@@ -352,3 +352,31 @@ fn health_is_asked_at_an_address_that_only_the_program_knows() {
     let failed = shop.workspace.apply(NODE, 1);
     assert!(failed.stderr.contains("answered 200 before the run"), "{}", failed.stderr);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn files_of_the_workspace_are_deployed_as_releases() {
+    let mut shop = Shop::new(&[NODE]);
+    shop.source = "source: shop".to_owned();
+    let deploy = |page: &str, start: &str, exit: i32| {
+        shop.workspace.write("files/shop/public/index.html", page);
+        shop.workspace.write("files/shop/start", &format!("#!/bin/sh\n{start}\n"));
+        shop.apply("run: ./start, ports: [8000], health: /", NODE).expect(exit);
+        run_on_node(NODE, "curl -s 127.0.0.1:8000")
+    };
+    let serve = "exec python3 -m http.server -b 127.0.0.1 -d public 8000";
+
+    for page in ["one", "two", "three"] {
+        assert_eq!(deploy(page, serve, 0), page);
+    }
+    shop.check_drift().expect(0);
+    assert_eq!(run_on_node(NODE, "cd /opt/shop && cat [0-9a-f][0-9a-f]*/public/index.html | wc -c"), "8\n");
+    assert_eq!(run_on_node(NODE, "find /opt/shop/current/ -type f -mmin +60"), "");
+
+    assert_eq!(deploy("four", "exit 3", 1), "three");
+
+    shop.source = "source: shop/start".to_owned();
+    shop.workspace.write("files/shop/start", "#!/bin/sh\nexec python3 -m http.server -b 127.0.0.1 8000\n");
+    shop.apply("run: ./start, ports: [8000], health: /", NODE).expect(0);
+    assert_eq!(run_on_node(NODE, "ls /opt/shop/current/"), "start\n");
+}

@@ -29,6 +29,9 @@ use suil_base::core::{
 /// The stock module whose data are resources.
 pub const RESOURCES_MODULE: &str = "resources";
 
+/// The stock modules whose `source` is in `files/` at the top of the workspace.
+pub const MODULES_WITH_WORKSPACE_FILES: [&str; 2] = [RESOURCES_MODULE, "apps"];
+
 /// The key of `requires.yaml` for a draft whose role Ansible still applies.
 pub const STAYS_WITH_ANSIBLE: &str = "stays_with_ansible";
 
@@ -121,7 +124,9 @@ impl ModuleLibrary {
     /// One of these files is invalid, or `modules.yaml` does not declare a folder in `modules/`.
     pub fn read(tree: &Arc<dyn FileTree>, root: &Path) -> Result<ModuleLibrary> {
         let mut modules: BTreeMap<String, ModuleDir> = stock_modules().map(|dir| (dir.name.clone(), dir)).collect_map();
-        modules.entry(RESOURCES_MODULE.to_owned()).and_modify(|module| module.workspace = Some(tree.clone()));
+        for name in MODULES_WITH_WORKSPACE_FILES {
+            modules.entry(name.to_owned()).and_modify(|module| module.workspace = Some(tree.clone()));
+        }
 
         let folders = list_own_modules(&**tree)?;
         let Some(manifest) = ModuleManifest::read(&**tree)? else {

@@ -1,5 +1,5 @@
 load("health.star", "asks_own_port", "format_address_search", "format_health_url")
-load("release.star", "find_ssh_server")
+load("release.star", "ARCHIVES", "find_ssh_server")
 load("units.star", "add_exec", "name_process")
 
 # dash or bash, which starts the program, changes or drops these variables.
@@ -22,8 +22,12 @@ def check_data(config):
         check_start(item)
 
 def check_release(item):
-    if bool(item.url) == bool(item.repo):
-        fail("apps: `%s` needs either `url` or `repo`" % item.name)
+    if len([origin for origin in [item.url, item.repo, item.source] if origin]) != 1:
+        fail("apps: `%s` needs exactly one of `url`, `repo` and `source`" % item.name)
+    if item.source and item.sha256:
+        fail("apps: `%s` has a `source` and a `sha256`, expected no checksum for a file of the workspace" % item.name)
+    if item.source and item.strip and not item.source.endswith(ARCHIVES):
+        fail("apps: `%s` has `strip`, expected an archive in `source`" % item.name)
     if item.url and not item.sha256:
         fail("apps: `%s` has a `url` and no `sha256`" % item.name)
     if (item.key or item.host_key) and not find_ssh_server(item.repo or ""):

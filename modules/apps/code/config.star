@@ -31,6 +31,8 @@ Config = schema(
             url = t.string(optional = True, pattern = "https?://.*",
                 doc = "URL of the release: an archive or a single executable"),
             sha256 = t.string(optional = True, doc = "SHA-256 checksum of the download; required with `url`"),
+            source = t.string(optional = True, pattern = ONE_LINE,
+                doc = "file, folder or archive in the workspace's `files/` to deploy instead of downloading `url`"),
             strip = t.int(min = 0, default = 0,
                 doc = "number of leading folders to strip from the paths in the archive"),
             repo = t.string(optional = True, doc = "git repository to check out instead of downloading `url`"),

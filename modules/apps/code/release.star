@@ -5,6 +5,7 @@ ARCHIVES = (".tar", ".tar.gz", ".tgz", ".tar.xz", ".txz", ".tar.bz2", ".tbz2", "
 def list_tools(config, items):
     tools = ["git" for item in items if item.repo] + ["curl" for item in items if item.url or item.health]
     urls = [item.url.split("?")[0] for item in items if item.url]
+    urls += [item.source if item.source.endswith(ARCHIVES) else ".tar" for item in items if item.source]
     return tools + [name for url in urls for name in list_unpackers(url, config.suil.family)]
 
 # The packages that unpack a release. Debian always has tar.
@@ -60,6 +61,11 @@ def fetch_release(item, folder):
     if item.repo:
         name = "source" if is_built(item) else item.revision.replace("/", "-")
         return name, [checkout(folder + "/" + name, repo = item.repo, revision = item.revision, key = item.key)]
+
+    if item.source:
+        is_archive = item.source.endswith(ARCHIVES)
+        name, files = source_release(folder, source = item.source, is_archive = is_archive, strip = item.strip)
+        return name, [files]
 
     name = item.sha256[:12].lower()
     path = folder + "/" + name

@@ -1,3 +1,3 @@
 config:
   items: [{name: tool, url: "https://example.com/tool", repo: "https://example.com/tool.git", run: ./tool}]
-fails: needs either `url` or `repo`
+fails: needs exactly one of `url`, `repo` and `source`

@@ -19,7 +19,7 @@ use suil_hosts::catalogue::{
     self, FactSource, NodeSelection, Workspace,
     entry_impact::{ComparedCatalogues, NodeEntryImpact},
 };
-use suil_hosts::library::{LOCK_FILE, ModuleOrigin, RESOURCES_MODULE};
+use suil_hosts::library::{LOCK_FILE, MODULES_WITH_WORKSPACE_FILES, ModuleOrigin};
 use suil_hosts::plan::{
     ModuleSet,
     node_impact::{
@@ -127,7 +127,8 @@ impl<'a> WorkspaceComparison<'a> {
         for name in used.collect::<std::collections::BTreeSet<_>>() {
             let origin = |version: WorkspaceVersion<'a>| version.workspace.library().get(name).map(|dir| &dir.origin);
             let (Some(before), Some(after)) = (origin(self.before), origin(self.after)) else { continue };
-            if *before == ModuleOrigin::Stock && *after == ModuleOrigin::Stock && name != RESOURCES_MODULE {
+            let is_stock = *before == ModuleOrigin::Stock && *after == ModuleOrigin::Stock;
+            if is_stock && !MODULES_WITH_WORKSPACE_FILES.contains(&name.as_str()) {
                 continue;
             }
             let (Some(old), Some(new)) = (self.before.modules.get(name), self.after.modules.get(name)) else {

@@ -16,7 +16,7 @@ pub struct ModuleDir {
     pub(super) tree: Option<Arc<dyn FileTree>>,
     /// The path in that tree.
     pub(super) folder: String,
-    /// Set if the module uses `templates/` and `files/` at the top of this workspace.
+    /// Set if the module uses `files/` at the top of this workspace. `resources` also uses its `templates/`.
     pub(super) workspace: Option<Arc<dyn FileTree>>,
 }
 
@@ -33,7 +33,12 @@ impl ModuleDir {
 
     /// The folder that has the file at `rel`.
     pub fn choose_folder(&self, rel: &str) -> Cow<'_, ModuleDir> {
-        if self.workspace.is_some() && matches!(rel.split('/').next(), Some("templates" | "files")) {
+        let is_in_workspace = match rel.split('/').next() {
+            Some("files") => true,
+            Some("templates") => self.name == super::RESOURCES_MODULE,
+            _ => false,
+        };
+        if self.workspace.is_some() && is_in_workspace {
             return Cow::Owned(ModuleDir { tree: self.workspace.clone(), folder: String::new(), ..self.clone() });
         }
         Cow::Borrowed(self)

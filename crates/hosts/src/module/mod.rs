@@ -14,6 +14,7 @@ mod kind_description;
 mod module_config;
 mod module_facts;
 mod os_values;
+mod packed_files;
 mod placeholder_check;
 mod program_checks;
 mod refused_value;

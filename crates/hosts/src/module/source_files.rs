@@ -1,5 +1,6 @@
 //! The files of a module on the disk. Each file is read once for all nodes, and again only after a change.
 
+use super::packed_files::PackedArchives;
 use crate::resource::FileContent;
 use parking_lot::{Mutex, MutexGuard};
 use std::collections::HashMap;
@@ -68,6 +69,7 @@ pub struct SourceFiles {
     by_path: Mutex<ContentsByPath>,
     /// Locked while a large file is read, so that two nodes do not read it at the same time.
     streaming: Mutex<()>,
+    pub packed: PackedArchives,
 }
 
 impl SourceFiles {

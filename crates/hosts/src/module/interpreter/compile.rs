@@ -53,6 +53,10 @@ fn build_globals() -> &'static Globals {
         }
         builder.set("tree", StarlarkBuiltin { name: "tree", body: tree::declare_tree });
         builder.set(
+            "source_release",
+            StarlarkBuiltin { name: "source_release", body: super::source_release::declare_source_release },
+        );
+        builder.set(
             "resources_of_data",
             StarlarkBuiltin { name: "resources_of_data", body: super::data_resources::declare_data_resources },
         );

@@ -28,6 +28,7 @@ mod script_function;
 mod size_guard;
 mod sized_range;
 mod sized_text;
+mod source_release;
 mod starlark_error;
 mod starlark_json;
 mod starlark_mapping;

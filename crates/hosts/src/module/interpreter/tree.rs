@@ -101,7 +101,7 @@ pub fn declare_tree<'v>(
 }
 
 /// The content decides, because the modes in a clone depend on its file system. A library needs no right to execute.
-fn is_program(file: &str, content: &FileContent) -> bool {
+pub(super) fn is_program(file: &str, content: &FileContent) -> bool {
     const ELF: &[u8; 4] = b"\x7fELF";
     let is_library = file.contains(".so.") || [".so", ".o", ".ko", ".node"].iter().any(|suffix| file.ends_with(suffix));
 
@@ -127,7 +127,7 @@ fn list_placeholder_folders(files: &[(String, FileContent)]) -> BTreeSet<&str> {
 }
 
 /// True for the files in which macOS keeps the view of a folder, or the attributes of another file.
-fn is_finder_file(path: &str) -> bool {
+pub(super) fn is_finder_file(path: &str) -> bool {
     let name = path.rsplit_once('/').map_or(path, |(_, name)| name);
     name == ".DS_Store" || name.starts_with("._")
 }
