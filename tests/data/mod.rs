@@ -8,5 +8,6 @@ mod data_corpus; // loading, merging and decrypting the shared corpora
 mod editor_schemas; // the JSON Schemas that editors use
 mod final_values; // `fields`, `same`, `!TEXT` and `!FILE`
 mod merge_laws; // merging against a small model, with random layers
+mod several_roles; // includes, conflicts and the order of modules
 pub mod user_cases; // tests/cases: what users will try
 mod workspace_corpus; // tests/conformance/suil: the catalogue of each workspace

@@ -68,6 +68,7 @@ const CRATES: &[(&str, &[Room])] = &[
             ("compare", &["shared", "packages"]),
             ("merge_declarations", &["shared"]),
             ("removal", &["shared", "kinds"]),
+            ("used_resources", &["shared", "databases", "files", "accounts", "fetch", "services", "packages"]),
             ("yaml_wording", &["kinds"]),
             ("tests", &["shared", "files", "compare"]),
         ],

@@ -67,6 +67,25 @@ impl Digraph {
         seen
     }
 
+    /// All nodes in the order of their numbers, except that each comes after those that it needs. A cycle is cut where it closes.
+    pub fn order_needs_first(&self) -> Vec<usize> {
+        let mut order = Vec::with_capacity(self.size());
+        let mut seen = HashSet::new();
+        for start in 0..self.size() {
+            let mut trail = Vec::from_iter(seen.insert(start).then(|| (start, self.needs(start).iter())));
+            while let Some((node, open_needs)) = trail.last_mut() {
+                match open_needs.find(|needed| seen.insert(**needed)) {
+                    Some(needed) => trail.push((*needed, self.needs(*needed).iter())),
+                    None => {
+                        order.push(*node);
+                        trail.pop();
+                    }
+                }
+            }
+        }
+        order
+    }
+
     /// The strongly connected components, each sorted, and after all that it needs.
     pub fn strong_components(&self) -> Vec<Vec<usize>> {
         let mut graph = DiGraph::<(), (), usize>::default();

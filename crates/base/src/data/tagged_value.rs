@@ -32,6 +32,11 @@ impl MergeStrategy {
     pub const ALL: [MergeStrategy; 4] =
         [MergeStrategy::Replace, MergeStrategy::Append, MergeStrategy::Merge, MergeStrategy::Delete];
 
+    /// True if the value of the lower layers, or a part of it, is dropped.
+    pub fn removes_values(self) -> bool {
+        matches!(self, MergeStrategy::Replace | MergeStrategy::Delete)
+    }
+
     /// The tag as a person writes it.
     pub fn name(self) -> &'static str {
         match self {

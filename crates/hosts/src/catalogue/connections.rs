@@ -78,7 +78,7 @@ fn build_connection_entry(workspace: &Workspace, node_file: &NodeFile, answers: 
     let layer_key = node_file.layer_key(workspace, &system);
     let whole = layer_key.clone().and_then(|layer_key| slice(&layer_key));
     // The problem may come from a module. Without modules, only the other layers are merged.
-    let bare = || slice(&LayerKey::new(node_file, Arc::from([]), &system));
+    let bare = || slice(&LayerKey::new(node_file, Arc::default(), &system));
     let deployment = whole.or_else(|problems| bare().map_err(|_| problems))?;
     if deployment.as_ref().is_some_and(has_own_value) {
         // The settings read data of modules, so all layers are needed.

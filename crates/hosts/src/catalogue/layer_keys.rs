@@ -27,7 +27,7 @@ pub fn is_control_key(kind: YamlLayerKind, key: &str, library: &ModuleLibrary, g
             matches!(key, "role" | "roles" | "modules") || groups.iter().any(|group| **group == *key)
         }
         YamlLayerKind::Role if key == batch_sizes::KEY => library.get(key).is_none() && library.absent(key).is_none(),
-        YamlLayerKind::Role => matches!(key, "modules" | "after") || batch_hooks::KEYS.contains(&key),
+        YamlLayerKind::Role => matches!(key, "modules" | "roles" | "after") || batch_hooks::KEYS.contains(&key),
         YamlLayerKind::AllNodes => key == "modules",
         YamlLayerKind::Module | YamlLayerKind::Other => false,
     }
@@ -53,7 +53,11 @@ pub fn check(file: &TaggedValue, kind: YamlLayerKind, library: &ModuleLibrary, g
         };
         let problem = Problem::new(what).at(place);
         let problem = match (key, RESERVED.contains(&key)) {
-            ("role" | "roles", _) => problem.expected("expected it in node files only"),
+            ("role", _) if kind == YamlLayerKind::Role => {
+                problem.expected("expected `roles: [NAME]` to include a role")
+            }
+            ("role", _) => problem.expected("expected it in node files only"),
+            ("roles", _) => problem.expected("expected it in node and role files only"),
             ("modules", _) => problem.expected("expected it in role and node files, or in a layer for all nodes"),
             (_, true) => problem.expected("expected no such key in a layer"),
             ("after", _) => problem.expected("expected it in role files only"),

@@ -8,6 +8,8 @@ use super::node_file::NodeFile;
 use super::node_layers::{MergedNode, NodeLayers};
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::NodeSystem;
+use super::role_conflicts::{RoleConflict, find_role_conflicts};
+use super::run_order::{ListedModules, ResourceTurns};
 use super::workspace::Workspace;
 use super::yaml_layer::{YamlLayer, collect_problems};
 use merge_cache::MergeCache;
@@ -20,10 +22,10 @@ use suil_base::data::YamlValue;
 /// The values that determine the layers of a node, apart from its own file.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub struct LayerKey {
+    /// In the order of their layers.
     pub roles: NodeRoles,
     pub groups: NodeGroups,
-    /// The modules that the roles and the node list, each once.
-    pub listed: Arc<[String]>,
+    pub listed: Arc<ListedModules>,
     pub family: Option<String>,
     pub release: Option<String>,
 }
@@ -34,6 +36,8 @@ pub struct LayerSet {
     pub layer_key: LayerKey,
     /// In run order.
     pub modules: Arc<[String]>,
+    resource_turns: Option<Arc<ResourceTurns>>,
+    role_conflicts: Vec<RoleConflict>,
     steps: Vec<LayerSetStep>,
     /// The number of layers at the bottom that are the same for every node.
     shared: usize,
@@ -67,12 +71,13 @@ pub struct LayerSets {
     stacks: Mutex<HashMap<LayerKey, Arc<LayerSet>>>,
     merged: Mutex<MergeCache>,
     /// The lists of modules that nodes have. Most nodes have that of their role.
-    listed: Mutex<HashSet<Arc<[String]>>>,
+    listed: Mutex<HashSet<Arc<ListedModules>>>,
 }
 
 impl LayerKey {
-    pub fn new(node_file: &NodeFile, listed: Arc<[String]>, system: &NodeSystem) -> LayerKey {
-        let (roles, groups) = (node_file.roles.clone(), node_file.groups.clone());
+    pub fn new(node_file: &NodeFile, listed: Arc<ListedModules>, system: &NodeSystem) -> LayerKey {
+        let roles = node_file.layer_roles.iter().map(|(role, _)| role.as_str()).collect();
+        let groups = node_file.groups.clone();
         LayerKey { roles, groups, listed, family: system.family.clone(), release: system.release() }
     }
 
@@ -109,18 +114,20 @@ impl LayerSets {
     }
 
     /// Returns the list, shared with all nodes that have the same.
-    pub fn share_modules(&self, listed: Vec<String>) -> Arc<[String]> {
+    pub fn share_modules(&self, listed: ListedModules) -> Arc<ListedModules> {
         let mut lists = self.listed.lock();
-        if let Some(known) = lists.get(listed.as_slice()) {
+        if let Some(known) = lists.get(&listed) {
             return known.clone();
         }
-        let listed: Arc<[String]> = listed.into();
+        let listed = Arc::new(listed);
         lists.insert(listed.clone());
         listed
     }
 
     fn build(&self, workspace: &Workspace, layer_key: &LayerKey) -> LayerSet {
-        let modules = workspace.graph().order(&layer_key.listed);
+        // The layers of modules follow their first mention, so that the run order changes no value.
+        let modules = workspace.graph().order(&layer_key.listed.names);
+        let mut role_layers = Vec::new();
         let mut problems = Problems::new();
         for name in &modules {
             problems.extend(workspace.library().absent(name).cloned());
@@ -151,24 +158,47 @@ impl LayerSets {
                         false => YamlLayerKind::Other,
                     };
                     let layer = collect_problems(workspace.layer(&path, kind), &mut problems).flatten();
+                    role_layers.extend(role.zip(layer.clone()).map(|(role, layer)| (number, role, layer)));
                     steps.extend(layer.map(LayerSetStep::Shared));
                 }
             }
         }
-        for step in &steps {
-            if let LayerSetStep::Shared(layer) = step {
-                problems.extend(layer.problems.iter().cloned());
-            }
+
+        let shared_layers: Vec<_> = steps.iter().filter_map(LayerSetStep::as_shared).collect();
+        problems.extend(shared_layers.iter().flat_map(|layer| layer.problems.iter().cloned()));
+        let bottom_layers: Vec<_> = steps.iter().map_while(LayerSetStep::as_shared).collect();
+        let merged = self.merged.lock().merge(&bottom_layers);
+        problems.extend(merged.problems);
+
+        // A later pattern, such as `{site}/{role}.yaml`, is more specific, and may override any role.
+        let patterns = role_layers.chunk_by(|(one, ..), (other, ..)| one == other);
+        let role_conflicts = patterns.flat_map(|layers| {
+            find_role_conflicts(
+                workspace,
+                &Vec::from_iter(layers.iter().map(|(_, role, layer)| (*role, layer.clone()))),
+            )
+        });
+
+        let run_order = layer_key.listed.to_run_order(workspace.graph());
+        LayerSet {
+            layer_key: layer_key.clone(),
+            resource_turns: ResourceTurns::new(&layer_key.listed, &run_order, &shared_layers).map(Arc::new),
+            role_conflicts: role_conflicts.collect(),
+            modules: run_order.into(),
+            shared: bottom_layers.len(),
+            steps,
+            bottom: merged.value,
+            problems,
         }
-        let shared = steps.iter().position(|step| !matches!(step, LayerSetStep::Shared(_))).unwrap_or(steps.len());
-        let layers = steps.iter().take(shared).filter_map(|step| match step {
+    }
+}
+
+impl LayerSetStep {
+    fn as_shared(&self) -> Option<&Arc<YamlLayer>> {
+        match self {
             LayerSetStep::Shared(layer) => Some(layer),
             LayerSetStep::OfNode(_) | LayerSetStep::Synced => None,
-        });
-        let merged = self.merged.lock().merge(&layers.collect::<Vec<_>>());
-        problems.extend(merged.problems);
-        let bottom = merged.value;
-        LayerSet { layer_key: layer_key.clone(), modules: modules.into(), steps, shared, bottom, problems }
+        }
     }
 }
 
@@ -178,6 +208,9 @@ impl LayerSet {
         let mut problems = self.problems.clone();
         let layers = self.node_layers(workspace, node, &mut problems);
         let value = layers.merge(&mut problems);
+        if let Some(data) = &value {
+            problems.extend(self.role_conflicts.iter().filter_map(|conflict| conflict.check_node(node, data)));
+        }
         if problems.is_empty() { Ok(MergedNode { layers, value }) } else { Err(problems) }
     }
 
@@ -191,7 +224,7 @@ impl LayerSet {
     fn node_layers(&self, workspace: &Workspace, node: &str, problems: &mut Problems) -> NodeLayers {
         let steps = self.steps.iter().skip(self.shared);
         let own = steps.filter_map(|step| self.layer(workspace, node, step, problems)).collect();
-        NodeLayers { shared: self.bottom.clone(), own }
+        NodeLayers { shared: self.bottom.clone(), own, resource_turns: self.resource_turns.clone() }
     }
 
     /// Every layer of `node`, lowest first.

@@ -8,6 +8,8 @@ use super::node_identity::NodeIdentity;
 use super::node_layers::NodeLayers;
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::NodeSystem;
+use crate::library::RESOURCES_MODULE;
+use std::collections::HashMap;
 use std::sync::Arc;
 use suil_base::core::{OrderBy, Place, PlainValue, Problem, Problems};
 use suil_base::data::{YamlKind, YamlMap, YamlValue};
@@ -58,6 +60,15 @@ impl NodeEntry {
         found.order_by(|(one, _), (other, _)| one.cmp(other));
         found.dedup();
         found
+    }
+
+    /// Returns the other modules in run order, and for the key of each entry of `resources` how many of them run before it.
+    /// `None` if all entries run at the place of `resources` in [`NodeEntry::modules`].
+    pub fn list_resource_turns(&self) -> Option<(&[String], HashMap<Place, usize>)> {
+        let turns = self.layers.resource_turns.as_ref()?;
+        let entries = self.merged_slice(RESOURCES_MODULE)?;
+        let by_place = entries.map()?.iter().map(|(key, entry)| (entry.key, turns.find_turn(key)));
+        Some((&turns.other_modules, by_place.collect()))
     }
 
     /// The release as text.

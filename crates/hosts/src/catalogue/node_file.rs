@@ -5,6 +5,8 @@ use super::layer_set::{LayerKey, LayerSet};
 use super::module_graph::remove_duplicates;
 use super::node_roles::{NodeGroups, NodeRoles};
 use super::node_system::{NodeSystem, NodeSystemCache};
+use super::role_includes::NamedRole;
+use super::run_order::{ListedModules, ModuleList};
 use super::workspace::Workspace;
 use super::workspace_lists::read_names;
 use super::yaml_layer::{YamlLayer, collect_problems};
@@ -13,7 +15,7 @@ use std::collections::HashMap;
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Place, Problem, Problems, Result};
 use suil_base::data::{
-    ResolvedScalar, TaggedValue, YamlValue, merge_layer,
+    MergeStrategy, ResolvedScalar, TaggedValue, YamlValue, merge_layer,
     tagged_value::{TaggedContent, TaggedEntry},
 };
 
@@ -26,14 +28,14 @@ pub struct NodeFile {
     pub roles: NodeRoles,
     /// The place of the first role; without a role, the start of the file.
     pub role_place: Place,
-    /// The place of each role.
-    role_places: Vec<Place>,
+    /// The same roles in the order of their layers.
+    pub(super) layer_roles: Vec<NamedRole>,
     /// The values of the keys that the hierarchy names.
     pub groups: NodeGroups,
     /// Its group of the kind that `environments` names.
     pub environment: Option<Arc<str>>,
     pub layer: Arc<YamlLayer>,
-    listed: OnceLock<Result<Arc<[String]>>>,
+    listed: OnceLock<Result<Arc<ListedModules>>>,
     view: OnceLock<Result<Arc<LayerSet>>>,
 }
 
@@ -83,6 +85,8 @@ impl NodeFiles {
                 .find(|file| keys.iter().any(|key| file.get(key).is_some()))
         };
         let roles = read_roles(node, find_file(&["role", "roles"]).unwrap_or(&layer.whole))?;
+        let layer_roles = workspace.add_included_roles(&roles)?;
+        let included_roles = layer_roles.iter().filter(|(role, _)| roles.iter().all(|(named, _)| named != role));
         let groups = read_groups(workspace, |key| find_file(&[key])?.get(key))?;
         let is_environment = |key: &str| workspace.environments().is_some_and(|setting| setting.group == key);
         let environment = groups.iter().find(|(key, _)| is_environment(key)).map(|(_, name)| name.clone());
@@ -90,8 +94,8 @@ impl NodeFiles {
             name,
             number,
             role_place: roles.first().map_or(layer.whole.place, |(_, place)| *place),
-            role_places: roles.iter().map(|(_, place)| *place).collect(),
-            roles: roles.into_iter().map(|(role, _)| role).collect(),
+            roles: roles.iter().chain(included_roles).map(|(role, _)| role.as_str()).collect(),
+            layer_roles,
             groups,
             environment,
             layer,
@@ -189,13 +193,13 @@ impl NodeFile {
     /// A node that is not in the inventory. `layer` takes the place of its file.
     pub(super) fn imagine(name: &str, roles: NodeRoles, groups: NodeGroups, layer: Arc<YamlLayer>) -> NodeFile {
         let (role_place, (listed, view)) = (layer.whole.place, Default::default());
-        let role_places = roles.iter().map(|_| role_place).collect();
+        let layer_roles = roles.iter().map(|role| (role.to_owned(), role_place)).collect();
         NodeFile {
             name: name.into(),
             number: u32::MAX,
             roles,
             role_place,
-            role_places,
+            layer_roles,
             groups,
             environment: None,
             layer,
@@ -229,26 +233,29 @@ impl NodeFile {
     }
 
     /// The modules that the layers for all nodes, the roles and the node list, each once.
-    pub(super) fn list_modules(&self, workspace: &Workspace) -> Result<Arc<[String]>> {
+    pub(super) fn list_modules(&self, workspace: &Workspace) -> Result<Arc<ListedModules>> {
         let (mut problems, mut layers, hierarchy) = (Problems::new(), Vec::new(), workspace.hierarchy());
         // The node's own list always comes after the lists of its roles.
         let own_number = hierarchy.role_number().max(hierarchy.node_number());
         for (number, pattern) in hierarchy.patterns.iter().enumerate() {
             if pattern.is_for_all_nodes() {
                 // A broken file is reported when the data is merged.
-                layers.extend(workspace.layer(&pattern.text, YamlLayerKind::AllNodes).ok().flatten());
+                let layer = workspace.layer(&pattern.text, YamlLayerKind::AllNodes).ok().flatten();
+                layers.extend(layer.map(|layer| (None, layer)));
             }
-            for (role, place) in self.roles.iter().zip(&self.role_places).filter(|_| number == hierarchy.role_number())
-            {
-                layers.extend(collect_problems(workspace.role_layer(role, *place), &mut problems).flatten());
+            for (role, place) in self.layer_roles.iter().filter(|_| number == hierarchy.role_number()) {
+                let layer = collect_problems(workspace.role_layer(role, *place), &mut problems).flatten();
+                layers.extend(layer.map(|layer| (Some(role.as_str()), layer)));
             }
-            layers.extend((number == own_number).then(|| self.layer.clone()));
+            layers.extend((number == own_number).then(|| (None, self.layer.clone())));
         }
         if !problems.is_empty() {
             return Err(problems);
         }
+
         let mut modules: Option<YamlValue> = None;
-        for layer in &layers {
+        let mut lists: Vec<(Option<&str>, ModuleList)> = Vec::new();
+        for (role, layer) in &layers {
             let Some(member) = layer.whole.get("modules") else { continue };
             if member.value.tag.is_none() && !member.value.is_list() {
                 let what = format!("`modules` of `{}` is not a list", layer.shown);
@@ -257,8 +264,27 @@ impl NodeFile {
                 continue;
             }
             modules = collect_problems(merge_layer(modules, &member.value), &mut problems).flatten();
+
+            match member.value.tag.map(|tag| tag.strategy) {
+                Some(MergeStrategy::Delete) => continue,
+                Some(MergeStrategy::Replace) => lists.clear(),
+                _ => {}
+            }
+            let is_included =
+                |other: Option<&str>| role.zip(other).is_some_and(|(role, other)| workspace.covers_role(role, other));
+            let included = lists.iter().filter(|(other, _)| is_included(*other));
+            let list = ModuleList {
+                layer: (!Arc::ptr_eq(layer, &self.layer)).then_some(layer.id),
+                names: member.value.items().iter().filter_map(read_plain_text).map(|(name, _)| name).collect(),
+                included_names: included.flat_map(|(_, list)| list.names.iter().cloned()).collect(),
+            };
+            lists.push((*role, list));
         }
-        let listed = remove_duplicates(&read_module_names(workspace, modules.as_ref(), &mut problems));
+
+        let listed = ListedModules {
+            names: remove_duplicates(&read_module_names(workspace, modules.as_ref(), &mut problems)),
+            lists: lists.into_iter().map(|(_, list)| list).collect(),
+        };
         if problems.is_empty() { Ok(workspace.layer_sets().share_modules(listed)) } else { Err(problems) }
     }
 }

@@ -1,5 +1,6 @@
 //! The layers of one node.
 
+use super::run_order::ResourceTurns;
 use super::yaml_layer::YamlLayer;
 use std::sync::Arc;
 use suil_base::core::Problems;
@@ -13,6 +14,8 @@ pub struct NodeLayers {
     pub shared: Option<YamlValue>,
     /// The layers above it.
     pub own: Vec<Arc<YamlLayer>>,
+    /// Set if the roles give their `resources` different places among the modules.
+    pub resource_turns: Option<Arc<ResourceTurns>>,
 }
 
 /// A node's layers and their merged value, with lookups not resolved.
@@ -44,7 +47,7 @@ impl NodeLayers {
 impl From<Option<YamlValue>> for MergedNode {
     /// Merged data whose layers are not needed.
     fn from(value: Option<YamlValue>) -> MergedNode {
-        MergedNode { layers: NodeLayers { shared: value.clone(), own: Vec::new() }, value }
+        MergedNode { layers: NodeLayers { shared: value.clone(), ..NodeLayers::default() }, value }
     }
 }
 

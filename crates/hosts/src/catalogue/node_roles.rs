@@ -4,7 +4,7 @@ use std::fmt;
 use std::sync::Arc;
 use suil_base::core::PlainValue;
 
-/// The roles of a node, in the order in which their layers are read. Most nodes have one.
+/// The roles of a node: first those that its file names, then those that they include. Most nodes have one.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default)]
 pub struct NodeRoles(Arc<[Arc<str>]>);
 

@@ -80,6 +80,7 @@ impl Workspace {
         let mut rows = Vec::new();
         for name in &roles {
             let layer = collect_problems(self.role_layer_of(name), &mut problems).flatten();
+            collect_problems(self.check_included_roles(name), &mut problems);
             collect_problems(self.hooks(name), &mut problems);
             collect_problems(self.batch_sizes(Some(name)), &mut problems);
             let names = |key: &str, problems: &mut Problems| match layer.as_ref().and_then(|layer| layer.whole.get(key))

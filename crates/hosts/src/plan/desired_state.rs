@@ -10,6 +10,7 @@ pub use secret_files::{DeclaredAccess, find_secret_file};
 
 use super::drift_problems::{DriftEvidence, drift_problem};
 use super::implied_triggers::ImpliedTriggers;
+use super::role_parts::RoleParts;
 use super::{
     EarlierName, Leftovers, ModuleSet, NodePlan, Operation, ServiceReports, module_conflicts,
     module_input::ModuleInput, node_memory::NodeMemory, operation_order, remembered_triggers::RemovalTriggers,
@@ -44,6 +45,7 @@ pub struct DesiredState {
     pub ssh_user: String,
     /// In run order.
     pub parts: Vec<ModuleState>,
+    pub(crate) role_parts: RoleParts,
     pub unreplaced_variables: Vec<UnreplacedVariable>,
     /// The field of each lookup that finds defaults, with the words for that.
     pub grown_lookups: Vec<(String, Problem)>,
@@ -99,7 +101,7 @@ impl DesiredState {
         if !problems.is_empty() {
             return Err(entry.blame_unreplaced_variables(problems));
         }
-        let mut inputs: Vec<ModuleInput> = parts
+        let inputs: Vec<ModuleInput> = parts
             .iter_mut()
             .map(|module_state| ModuleInput {
                 module: module_state.name.clone(),
@@ -114,14 +116,19 @@ impl DesiredState {
             return Err(unknown);
         }
 
+        // A resource that two modules declare belongs to the one that runs first.
+        let role_parts = RoleParts::new(entry, &inputs);
+        let mut inputs = role_parts.arrange(inputs);
         module_conflicts::resolve_conflicts(&entry.name, &mut inputs)?;
         secret_files::close_shared_files(&mut inputs);
         // A resource that was built again has forgotten this.
         inputs.iter_mut().flat_map(|input| &mut input.resources).for_each(spare_existing_access);
 
-        for (module_state, want) in parts.iter_mut().zip(inputs) {
-            module_state.resources = want.resources;
-            module_state.triggering = want.triggering;
+        for input in inputs {
+            if let Some(module_state) = parts.iter_mut().find(|part| part.name == input.module) {
+                module_state.resources.extend(input.resources);
+                module_state.triggering.extend(input.triggering);
+            }
         }
 
         let stock_modules = entry.modules.iter().filter(|name| modules.is_stock(name));
@@ -132,6 +139,7 @@ impl DesiredState {
             family: entry.family().map(str::to_owned),
             ssh_user: choose_login_user(entry, ssh_user),
             parts,
+            role_parts,
             unreplaced_variables: entry.list_unreplaced_variables(|name| modules.is_selected(name, only)),
             grown_lookups: entry.list_lookups_of_defaults(),
             environment: entry.environment.clone(),
@@ -224,7 +232,7 @@ impl DesiredState {
             }
             inputs.push(want);
         }
-        let mut inputs = self.leftovers.surround(inputs);
+        let mut inputs = self.leftovers.surround(self.role_parts.arrange(inputs));
         let mut last_input = self.removal_triggers.to_input(facts);
         last_input.remembered.extend(self.implied_triggers.triggers.iter().cloned());
         last_input.triggering.extend(self.implied_triggers.services.iter().cloned());
@@ -283,13 +291,9 @@ impl DesiredState {
     /// Plans these modules again, with the facts after a run: the remaining operations are differences.
     pub fn plan_again(&self, facts: &Facts, plan: &NodePlan) -> NodePlan {
         let changed = self.list_modules_to_check(plan);
-        let inputs: Vec<ModuleInput> = self
-            .parts
-            .iter()
-            .filter(|p| changed.contains(&p.name))
-            .map(|module_state| module_state.to_input(false))
-            .chain(self.leftovers.list_lasting_inputs().filter(|input| changed.contains(&input.module)))
-            .collect();
+        let parts = self.parts.iter().filter(|part| changed.contains(&part.name));
+        let mut inputs = self.role_parts.arrange(parts.map(|module_state| module_state.to_input(false)).collect());
+        inputs.extend(self.leftovers.list_lasting_inputs().filter(|input| changed.contains(&input.module)));
 
         let mut remaining = operation_order::plan_node(&self.node, &inputs, facts);
         let mut settled = Vec::new();

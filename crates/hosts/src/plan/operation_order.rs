@@ -3,6 +3,7 @@
 mod late_disruptions;
 mod triggered_steps;
 
+use super::implied_order::{move_used_resources_first, wait_for_packages};
 use super::mount_order::move_mounts_first;
 use super::node_order::{move_removals_first, obey_needs};
 use super::{NodePlan, Operation, module_input::ModuleInput};
@@ -48,11 +49,12 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
         Ok(resources) => ModuleInput { resources, ..want.clone() },
         Err(_) => want.clone(),
     };
-    let inputs: Vec<ModuleInput> = inputs.iter().map(in_order).collect();
+    let inputs = wait_for_packages(inputs.iter().map(in_order).collect(), facts);
     let (inputs, cycle) = match obey_needs(&inputs) {
         Ok(reordered) => (reordered.unwrap_or(inputs), None),
         Err(cycle) => (inputs, Some(Box::new(cycle))),
     };
+    let inputs = move_used_resources_first(inputs, facts);
     let inputs = &move_mounts_first(move_removals_first(inputs), facts);
 
     effects.coming = find_coming_packages(inputs.iter().flat_map(|want| &want.resources), facts);

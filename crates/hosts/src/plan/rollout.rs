@@ -3,7 +3,7 @@
 use super::{EnvironmentRollout, Plan};
 use crate::catalogue::{BatchHook, BatchHooks, NodeCount, NodeEntry, NodeRoles, RoleOrder, Workspace};
 use std::collections::{BTreeMap, BTreeSet};
-use suil_base::core::{CollectMap, Mask, PlainValue, Problem, Problems, problem};
+use suil_base::core::{Mask, OrderBy, PlainValue, Problem, Problems, problem};
 
 /// A change goes to one node of each role first, and to the others once that node works.
 const DEFAULT_SIZES: &[NodeCount] = &[NodeCount::Nodes(1), NodeCount::Percent(100)];
@@ -181,7 +181,7 @@ impl Rollout {
             most_failures.get_or_insert(0);
         }
 
-        let splitter = BatchSplitter { groups: &groups, rules };
+        let splitter = BatchSplitter::new(&groups, rules);
         let mut all = Vec::new();
         for level in group_roles_by_order(groups.keys().collect(), &rules.order) {
             let batches = splitter.split(&level, batch, &|node| batch.len() == 1 || changing.contains(node));
@@ -273,6 +273,7 @@ impl Batch {
 pub type RoleHooks = BTreeMap<NodeRoles, Vec<(String, BatchHooks)>>;
 
 type NodesByRoles<'a> = BTreeMap<NodeRoles, Vec<&'a str>>;
+type NodeWithRoles<'a> = (&'a str, &'a NodeRoles);
 
 /// The sets of roles in levels: the first level comes after none of the others, each further one after a set of the
 /// level before.
@@ -301,80 +302,144 @@ fn find_size(sizes: &[NodeCount], batch: usize) -> Option<NodeCount> {
     sizes.get(batch).or(sizes.last()).copied()
 }
 
-/// A batch while nodes are added to it.
+/// How far the batches have come with one role. Its nodes form groups of the role's sizes, and a group begins only after the
+/// last node of the group before it.
 #[derive(Default)]
-struct BatchDraft<'a> {
-    parts: Vec<(&'a NodeRoles, Vec<&'a str>)>,
-    /// The number of its nodes with each role.
-    counts: BTreeMap<&'a str, usize>,
+struct RoleProgress {
+    /// The number of groups that are full.
+    full_groups: usize,
+    /// The number of nodes in the open group.
+    open_nodes: usize,
+    /// The first batch that the open group may use.
+    first_batch: usize,
+    /// The batch after the last one that has a node of the role.
+    next_batch: usize,
 }
 
 /// Divides the nodes of one level into batches.
 struct BatchSplitter<'a> {
     groups: &'a NodesByRoles<'a>,
     rules: &'a RoleRules,
+    /// The number of selected nodes with each role.
+    role_totals: BTreeMap<&'a str, usize>,
 }
 
-impl BatchSplitter<'_> {
-    /// Puts each node into the first batch that has room for it.
+impl<'a> BatchSplitter<'a> {
+    fn new(groups: &'a NodesByRoles<'a>, rules: &'a RoleRules) -> BatchSplitter<'a> {
+        let mut role_totals = BTreeMap::new();
+        for (roles, nodes) in groups {
+            name_roles(roles).into_iter().for_each(|role| *role_totals.entry(role).or_default() += nodes.len());
+        }
+        BatchSplitter { groups, rules, role_totals }
+    }
+
+    /// `sizes` are those of the command line. The nodes that take no room join the last batch.
     fn split(
         &self,
         level: &BTreeSet<&NodeRoles>,
         sizes: &[NodeCount],
         takes_room: &dyn Fn(&str) -> bool,
     ) -> Vec<Batch> {
-        let mut batches: Vec<BatchDraft<'_>> = Vec::new();
-        for (roles, nodes) in level.iter().filter_map(|roles| Some((*roles, self.groups.get(*roles)?))) {
-            let totals: Vec<(&str, usize)> =
-                name_roles(roles).into_iter().map(|role| (role, self.count_nodes(role))).collect();
-            let is_full = |at: usize, draft: &BatchDraft<'_>| match find_size(sizes, at) {
-                Some(NodeCount::Nodes(size)) => draft.parts.iter().map(|(_, nodes)| nodes.len()).sum::<usize>() >= size,
-                given_share => totals.iter().any(|(role, total)| {
-                    let size = given_share.or_else(|| find_size(self.rules.sizes.get(*role)?, at));
-                    size.zip(draft.counts.get(role)).is_some_and(|(size, count)| *count >= size.batch_size(*total))
-                }),
-            };
-            let mut at = 0;
-            for node in nodes.iter().filter(|node| takes_room(node)) {
-                while batches.get(at).is_some_and(|draft| is_full(at, draft)) {
-                    at += 1;
-                }
-                if at == batches.len() {
-                    batches.push(BatchDraft::default());
-                }
-                let Some(draft) = batches.get_mut(at) else { continue };
-                totals.iter().for_each(|(role, _)| *draft.counts.entry(role).or_default() += 1);
-                match draft.parts.last_mut().filter(|(other, _)| *other == roles) {
-                    Some((_, nodes)) => nodes.push(node),
-                    None => draft.parts.push((roles, vec![node])),
+        let groups = self.groups.iter().filter(|(roles, _)| level.contains(roles));
+        let nodes = groups.flat_map(|(roles, nodes)| nodes.iter().map(move |node| (*node, roles)));
+        let (counted, others): (Vec<_>, Vec<_>) = nodes.partition(|(node, _)| takes_room(node));
+
+        let mut batches = if sizes.iter().any(|size| matches!(size, NodeCount::Nodes(_))) {
+            self.fill_batches(counted, sizes)
+        } else {
+            self.follow_role_sizes(counted, sizes)
+        };
+        let mut last = batches.pop().unwrap_or_default();
+        last.extend(others);
+        batches.push(last);
+
+        let to_batch = |mut nodes: Vec<NodeWithRoles<'_>>| {
+            nodes.order_by_key(|(node, roles)| (*roles, *node));
+            let parts = nodes.chunk_by(|(_, one), (_, other)| one == other);
+            Batch { parts: parts.filter_map(|nodes| self.part(nodes)).collect() }
+        };
+        batches.into_iter().map(to_batch).collect()
+    }
+
+    /// Gives each role its own sequence of sizes, whatever other roles its nodes have. So its first nodes by name always come
+    /// before its other nodes.
+    fn follow_role_sizes(
+        &self,
+        mut nodes: Vec<NodeWithRoles<'a>>,
+        shares: &[NodeCount],
+    ) -> Vec<Vec<NodeWithRoles<'a>>> {
+        nodes.order_by_key(|(node, _)| *node);
+        let mut batches: Vec<Vec<NodeWithRoles<'a>>> = Vec::new();
+        let mut progress: BTreeMap<&str, RoleProgress> = BTreeMap::new();
+
+        for (node, roles) in nodes {
+            let names = name_roles(roles);
+            let batch = names.iter().filter_map(|role| Some(progress.get(role)?.first_batch)).max().unwrap_or(0);
+            batches.resize_with(batches.len().max(batch + 1), Vec::new);
+            batches.get_mut(batch).into_iter().for_each(|nodes| nodes.push((node, roles)));
+
+            for role in names {
+                let own = progress.entry(role).or_default();
+                own.open_nodes += 1;
+                own.next_batch = own.next_batch.max(batch + 1);
+
+                let role_size = || find_size(self.rules.sizes.get(role)?, own.full_groups);
+                let size = find_size(shares, own.full_groups).or_else(role_size);
+                if size.is_some_and(|size| own.open_nodes >= size.batch_size(self.count_nodes(role))) {
+                    *own = RoleProgress {
+                        full_groups: own.full_groups + 1,
+                        open_nodes: 0,
+                        first_batch: own.next_batch,
+                        ..*own
+                    };
                 }
             }
         }
-        let mut last = batches.pop().unwrap_or_default();
-        let mut parts: BTreeMap<&NodeRoles, Vec<&str>> = last.parts.collect_map();
-        for (roles, nodes) in self.groups.iter().filter(|(roles, _)| level.contains(roles)) {
-            nodes.iter().filter(|node| !takes_room(node)).for_each(|node| parts.entry(roles).or_default().push(node));
+        batches
+    }
+
+    /// Puts each node into the first batch that has room for it. A number limits the whole batch, and a share each role in it.
+    fn fill_batches(&self, nodes: Vec<NodeWithRoles<'a>>, sizes: &[NodeCount]) -> Vec<Vec<NodeWithRoles<'a>>> {
+        let mut batches: Vec<Vec<NodeWithRoles<'a>>> = Vec::new();
+        let mut role_counts: BTreeMap<(usize, &str), usize> = BTreeMap::new();
+
+        for alike in nodes.chunk_by(|(_, one), (_, other)| one == other) {
+            let mut batch = 0;
+            for &(node, roles) in alike {
+                let names = name_roles(roles);
+                let is_full = |batch: usize, members: usize| match find_size(sizes, batch) {
+                    Some(share @ NodeCount::Percent(_)) => names.iter().any(|role| {
+                        role_counts
+                            .get(&(batch, *role))
+                            .is_some_and(|count| *count >= share.batch_size(self.count_nodes(role)))
+                    }),
+                    size => size.is_some_and(|size| members >= size.batch_size(members)),
+                };
+                while batches.get(batch).is_some_and(|members| is_full(batch, members.len())) {
+                    batch += 1;
+                }
+
+                batches.resize_with(batches.len().max(batch + 1), Vec::new);
+                batches.get_mut(batch).into_iter().for_each(|nodes| nodes.push((node, roles)));
+                names.into_iter().for_each(|role| *role_counts.entry((batch, role)).or_default() += 1);
+            }
         }
-        parts.values_mut().for_each(|nodes| nodes.sort_unstable());
-        last.parts = parts.into_iter().collect();
-        batches.push(last);
-        let part = |(roles, nodes): (&NodeRoles, Vec<&str>)| self.part(roles, &nodes);
-        batches.into_iter().map(|draft| Batch { parts: draft.parts.into_iter().map(part).collect() }).collect()
+        batches
     }
 
-    /// The number of selected nodes with this role; those without any have the empty one.
     fn count_nodes(&self, role: &str) -> usize {
-        let has = |roles: &NodeRoles| if role.is_empty() { roles.is_empty() } else { roles.contains(role) };
-        self.groups.iter().filter(|(roles, _)| has(roles)).map(|(_, nodes)| nodes.len()).sum()
+        self.role_totals.get(role).copied().unwrap_or_default()
     }
 
-    fn part(&self, roles: &NodeRoles, nodes: &[&str]) -> RoleBatch {
-        RoleBatch {
+    /// The nodes must have the same roles.
+    fn part(&self, nodes: &[NodeWithRoles<'_>]) -> Option<RoleBatch> {
+        let (_, roles) = *nodes.first()?;
+        Some(RoleBatch {
             roles: roles.iter().map(str::to_owned).collect(),
             after: roles.iter().flat_map(|role| self.rules.order.before(role)).map(str::to_owned).collect(),
-            nodes: nodes.iter().map(|node| (*node).to_owned()).collect(),
+            nodes: nodes.iter().map(|(node, _)| (*node).to_owned()).collect(),
             hooks: self.rules.hooks.get(roles).cloned().unwrap_or_default(),
-        }
+        })
     }
 }
 

@@ -147,3 +147,40 @@ fn each_role_has_its_own_sizes_unless_the_command_line_has_some() {
         assert_eq!(deal_by_rules(nodes, &rules, batch), (wanted.to_owned(), most_failures));
     }
 }
+
+/// Gives each of these roles the default sizes.
+fn deal_by_default(nodes: &[(&str, &str)], batch: Option<&str>) -> String {
+    let roles = nodes.iter().flat_map(|(_, roles)| roles.split('+'));
+    let sizes = roles.map(|role| (role.to_owned(), DEFAULT_SIZES.to_vec())).collect::<Vec<_>>();
+    deal_by_rules(nodes, &RoleRules { sizes: BTreeMap::from_iter(sizes), ..RoleRules::default() }, batch).0
+}
+
+#[test]
+fn a_shared_role_takes_no_first_batch_from_another_role() {
+    let nodes = [("db1", "base+db"), ("web1", "base+web"), ("web2", "base+web"), ("web3", "base+web")];
+    for batch in [None, Some("1%,100%")] {
+        assert_eq!(deal_by_default(&nodes, batch), "base+db: db1 | base+web: web1 | base+web: web2 web3");
+    }
+}
+
+#[test]
+fn the_first_node_of_a_role_is_alone_whichever_nodes_have_another_role() {
+    let names = ["a", "b", "c", "d", "e", "f"];
+    for (web_nodes, other_nodes) in (1..64).flat_map(|web| (0..64).map(move |other| (web, other))) {
+        let has = |nodes: u32, number: usize| nodes & (1 << number) != 0;
+        let find_roles = |number| match (has(web_nodes, number), has(other_nodes, number)) {
+            (true, true) => "web+other",
+            (true, false) => "web",
+            (false, true) => "other",
+            (false, false) => "log",
+        };
+        let nodes: Vec<(&str, &str)> =
+            names.iter().enumerate().map(|(number, name)| (*name, find_roles(number))).collect();
+
+        let batches = deal_by_default(&nodes, None);
+        let first_batch = batches.split(" | ").find(|batch| batch.contains("web")).expect("a batch");
+        let web_parts = first_batch.split(", ").filter_map(|part| part.split_once("web: "));
+        let first_web_nodes: Vec<&str> = web_parts.map(|(_, nodes)| nodes).collect();
+        assert_eq!(first_web_nodes, [names[web_nodes.trailing_zeros() as usize]], "{batches}");
+    }
+}

@@ -31,6 +31,7 @@ pub mod selinux;
 pub mod services;
 pub mod shared;
 pub mod storage;
+pub mod used_resources;
 pub mod yaml_wording;
 
 pub use absent_facts::add_absent_facts;

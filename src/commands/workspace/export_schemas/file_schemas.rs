@@ -106,7 +106,7 @@ fn build_layer_schema(loaded: &LoadedWorkspace) -> Result<PlainValue, Problems> 
             "roles",
             editor_schema::with_description(
                 editor_schema::list(role()),
-                "the roles of a node that has several; a later one overrides an earlier one; only in node files",
+                "the roles of a node that has several, or the roles that a role includes; only in node and role files",
             ),
         ),
         (

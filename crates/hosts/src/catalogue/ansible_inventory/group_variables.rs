@@ -69,7 +69,7 @@ pub fn build_group_variables(
 fn imagine_member(workspace: &Workspace, group: &AnsibleGroup, layers: &[Arc<YamlLayer>]) -> Option<NodeEntry> {
     let LayerKey { roles, groups, .. } = group.to_layer_key();
     let node_file = NodeFile::imagine(ANY_HOST, roles, groups, layers.last()?.clone());
-    let layers = NodeLayers { shared: None, own: layers.to_vec() };
+    let layers = NodeLayers { own: layers.to_vec(), ..NodeLayers::default() };
     let (system, data) = (NodeSystem::default(), layers.merge(&mut Problems::new())?);
     let found =
         NodeLookups::resolve_partly(workspace, &node_file, OwnData { system: &system, modules: &[], data: &data });
