@@ -33,6 +33,7 @@ pub use history::workspace_checkout::WorkspaceCheckout;
 pub use layer_runner::{LayerDependencies, LayerRequest, LayerSelection, TerraformLayerRunner};
 pub use node::perform::restart_machine::RestartQueue;
 pub use node_outcome::{NodeHealth, NodeOutcome};
+use observer::SilentObserver;
 pub use observer::{HostRunEvent, HostRunObserver, ObserverPair};
 pub use planning::planned_run::PlannedRun;
 pub use read::fetch_secrets::StoreReader;

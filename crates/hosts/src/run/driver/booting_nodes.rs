@@ -4,7 +4,7 @@ use super::HostDriver;
 use crate::catalogue::NodeSelection;
 use crate::node::{NodeFailure, NodeFailureReason, NodeTarget, ScriptOutput, UserScript};
 use crate::run::RemoteCommand;
-use crate::run::observer::SilentObserver;
+use crate::run::SilentObserver;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::{Duration, Instant};

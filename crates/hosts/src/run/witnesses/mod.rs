@@ -7,9 +7,9 @@ mod witness;
 
 use crate::plan::ChosenWitness;
 use crate::plan::health::{HealthLoss, HealthReading, Testimony, WitnessWatch};
+use crate::run::SilentObserver;
 use crate::run::node::checks::batch_turns::{BatchTurns, NodeTurn};
 use crate::run::node::checks::{waiting::AFTER_RESTART, witnesses::WitnessPanel};
-use crate::run::observer::SilentObserver;
 use crate::run::{HostRunContext, HostRunEvent, HostRunOptions, HostRunner, PlannedRun, RunMode};
 use async_trait::async_trait;
 use std::collections::{BTreeMap, BTreeSet};
