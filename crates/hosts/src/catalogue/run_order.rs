@@ -52,7 +52,8 @@ impl ListedModules {
         for (module, name) in mentioned.iter().enumerate() {
             pairs.extend(graph.requires(name).filter_map(find).map(|required| (module, required)));
         }
-        for list in &self.lists {
+        // A node that repeats a module of its role does not reorder it.
+        for list in self.lists.iter().filter(|list| list.layer.is_some()) {
             let names = list.names.iter().filter(|name| *name != RESOURCES_MODULE);
             let modules: Vec<usize> = names.filter_map(|name| find(name)).collect();
             for (count, module) in modules.iter().enumerate() {
