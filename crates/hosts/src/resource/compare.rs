@@ -63,6 +63,7 @@ pub fn plan_changes(
             }
         };
         if changes.is_empty() {
+            // A triggered command has no change yet, but may still run.
             effects.follows_command |= !resource.triggers().is_empty() && resource.id().is_program();
             continue;
         }
@@ -168,16 +169,16 @@ impl ChangeList {
 
         let part =
             TransactionPart { index, created: Vec::from_iter(changes.iter().find_map(find_created)), changes, join };
-        let packages = self.find_open_transaction(resource.kind(), resource).map(|open| open.position);
+        let open_position = self.find_open_transaction(resource.kind(), resource).map(|open| open.position);
         if !changes_repositories(resource, &part.changes) {
-            return self.add_to_transaction(resource.kind(), part, packages.is_some(), self.changes.len());
+            return self.add_to_transaction(resource.kind(), part, open_position.is_some(), self.changes.len());
         }
 
         // A package that adds a repository comes before the other packages, and may itself need an earlier repository.
         // It shares a transaction only with a removal, because an older release package may conflict with it.
         let open = self.find_open_transaction(REPOSITORY_PACKAGES, resource);
         let may_share = open.is_some_and(|open| !adds_source(&part.changes) || !adds_source(&open.parts));
-        self.add_to_transaction(REPOSITORY_PACKAGES, part, may_share, packages.unwrap_or(self.changes.len()));
+        self.add_to_transaction(REPOSITORY_PACKAGES, part, may_share, open_position.unwrap_or(self.changes.len()));
     }
 
     /// Returns the transaction of this name, if the resource may still become a part of it.
@@ -230,7 +231,7 @@ fn changes_repositories(resource: &dyn Resource, changes: &[ResourceChange]) -> 
     adds_source(changes) || is_removal && adds_repository(resource.name())
 }
 
-/// True if a resource must come after these changes: it needs one of them, or they change the package repositories or
+/// True if a resource must come after these changes: it has any `needs`, or they change the package repositories or
 /// write its package file.
 fn must_wait<'a>(resource: &dyn Resource, mut between: impl Iterator<Item = &'a PlannedChange>) -> bool {
     let affects_sources = |brought: &Effect| match brought {

@@ -27,12 +27,16 @@ pub fn plan_home(user: &dyn Resource, new_home: Option<&str>, account: &Account)
         return Ok(None);
     }
     let Some(home) = new_home.filter(|home| home != old_home) else {
-        let is_lost = account.home_folder == Some(false) && !["", "/nonexistent", "/dev/null"].contains(&&**old_home);
+        let is_folder_missing = account.home_folder == Some(false);
+        let is_lost = is_folder_missing && !["", "/nonexistent", "/dev/null"].contains(&&**old_home);
         return Ok(is_lost.then_some(HomeStep::Create));
     };
 
     let refuse = |what: &str| user.problem(&format!("the new home `{home}` {what}")).note("nothing was changed");
-    match account.new_home.as_str() {
+    // Unlike `new_home`, this is no path but the node's answer about that path: `missing`, `other` (not a folder),
+    // `home of NAME`, the uid of the folder's owner, or empty if the node reports nothing.
+    let found_at_new_home = account.new_home.as_str();
+    match found_at_new_home {
         "missing" if account.home_folder == Some(true) => Ok(Some(HomeStep::Move)),
         "missing" => Ok(Some(HomeStep::Create)),
         "" => Ok(None),
@@ -60,6 +64,7 @@ impl HomeStep {
 /// usermod refuses a new home or uid while the user has processes. Returns a check on the node that names the services
 /// which run as the user, apart from services that the plan stops earlier.
 pub fn build_process_check(diff: &ResourceDiff, uid: &str, effects: &PlannedEffects) -> Option<Obstacle> {
+    // An earlier command may stop the user's processes, so those that run now are no reason to refuse.
     if effects.follows_command {
         return None;
     }

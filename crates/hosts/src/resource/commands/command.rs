@@ -50,6 +50,7 @@ struct CommandAttributes {
     triggered_by: Vec<ResourceId>,
     #[attribute(flatten)]
     settings: CommandSettings,
+    // Not one of the guards `creates`, `unless` and `only_if`: this has `undo` and the login test `guards_access`.
     #[attribute(flatten, not_wanted)]
     guard: ScriptGuard,
     /// A shell command that changes the same files as `run` and nothing else, for the isolated preview of a takeover.
@@ -61,7 +62,9 @@ struct CommandAttributes {
 struct CommandResource {
     common: CommonAttributes,
     attributes: CommandAttributes,
-    /// Set if a command outside the stock modules has `creates`. Stock modules need no note: they create that path last.
+    /// The node writes a note when the command starts and deletes it on success, so a command that fails after making
+    /// the path in `creates` runs again. Set if a command outside the stock modules has `creates`. Stock modules need
+    /// no note: they create that path last.
     start_note: Option<StartNote>,
 }
 
@@ -255,7 +258,7 @@ impl TriggerRules for CommandResource {
 
 impl CommandResource {
     fn request_test(&self, test: &str) -> FactRequest {
-        TestFact::request(&self.build_test(test))
+        TestFact::request(&self.wrap_as_command(test))
     }
 
     /// Puts the lines that set the environment and the working directory before `command`.
@@ -269,7 +272,7 @@ impl CommandResource {
     }
 
     /// Returns the script for a test or an undo, with the user, the environment and the directory of the command.
-    fn build_test(&self, test: &str) -> String {
+    fn wrap_as_command(&self, test: &str) -> String {
         self.attributes.settings.run_as_user(self.add_surroundings(test))
     }
 
@@ -337,7 +340,7 @@ impl CommandResource {
     }
 
     /// The guards to run again right before `run`. Their results may have changed since the plan was made.
-    fn build_guard(&self, run: String) -> Option<CommandGuard> {
+    fn build_recheck(&self, run: String) -> Option<CommandGuard> {
         let mut questions = String::new();
         if let Some(creates) = &self.attributes.creates {
             let why = shell::quote(&format!("`{creates}` is there"));
@@ -346,20 +349,21 @@ impl CommandResource {
             questions.push_str(&format!("{is_needed} || no_longer_needed {why}\n"));
         }
         for GuardTest { attribute, code, .. } in self.attributes.list_tests() {
-            let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.build_test(code)));
+            let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.wrap_as_command(code)));
             questions.push_str(&format!("ask_again {attribute} {title} {test}\n"));
         }
         (!questions.is_empty()).then_some(CommandGuard { questions, run: Some(run) })
     }
 
-    /// Returns lines for the start of the script, which end it early if the command is not needed.
-    fn format_guards(&self) -> String {
+    /// Returns lines for the start of the script, which end it early if the command is not needed. They are used if the
+    /// plan cannot know the result of the guards ([`GuardVerdict::Unknown`]).
+    fn format_early_exits(&self) -> String {
         let mut script = String::new();
         if let Some(creates) = &self.attributes.creates {
             script += &format!("[ ! -e {} ] || exit 0\n", shell::quote(creates));
         }
         for test in self.attributes.list_tests() {
-            let run = format!("(\nset +eu\n{}\n) >/dev/null 2>&1", self.build_test(test.code));
+            let run = format!("(\nset +eu\n{}\n) >/dev/null 2>&1", self.wrap_as_command(test.code));
             script +=
                 &if test.must_pass { format!("{run} || exit 0\n") } else { format!("if {run}; then exit 0; fi\n") };
         }
@@ -371,10 +375,12 @@ impl CommandResource {
         let (script, judged_then) = match verdict {
             GuardVerdict::Skip => return None,
             GuardVerdict::Run => (run.clone(), None),
-            GuardVerdict::Unknown => (self.format_guards() + &run, Some(ChangeNote::Guards(self.describe_guards()))),
+            GuardVerdict::Unknown => {
+                (self.format_early_exits() + &run, Some(ChangeNote::Guards(self.describe_guards())))
+            }
         };
 
-        let surround = |code: &str| self.build_test(&format!("set -e\n{code}"));
+        let surround = |code: &str| self.wrap_as_command(&format!("set -e\n{code}"));
         Some(ResourceChange {
             verb: OperationVerb::Run,
             title: format!("run {}", self.name()),
@@ -386,7 +392,7 @@ impl CommandResource {
             judged_then,
             preview: self.attributes.preview.as_ref().map(|preview| self.add_surroundings(preview)),
             guards_access: self.attributes.guard.guards_access,
-            guard: self.build_guard(run),
+            guard: self.build_recheck(run),
             attempts: self.attributes.settings.attempts,
             brings: self.attributes.creates.iter().map(|path| Effect::Path(path.clone())).collect(),
             ..ResourceChange::default()

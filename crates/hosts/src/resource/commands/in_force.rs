@@ -141,14 +141,16 @@ impl Resource for InForceResource {
         let Some(repair) = self.find_repair(&differences) else { return Ok(Vec::new()) };
 
         let guard = ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
+        // A repair is usually a reload, so its undo must run after the files have been restored.
+        let reads_files = true;
         let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
         Ok(vec![ResourceChange {
             title: format!("restore {}", self.name()),
             diff: ResourceDiff { attributes, text: None },
-            action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.add_values(repair))),
+            action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.prepend_values_variable(repair))),
             shown_code: Some(repair.to_owned()),
             guards_access: guard.guards_access,
-            undo: guard.build_undo(repair, true, str::to_owned),
+            undo: guard.build_undo(repair, reads_files, str::to_owned),
             ..ResourceChange::default()
         }])
     }
@@ -176,7 +178,7 @@ impl Resource for InForceResource {
         let problem = Problem::new(what).about(named.clone().flat_map(ValueDifference::list_settings));
         Some(LastingDifference {
             problem: add_place(self, self.explain(problem, &differences)),
-            subjects: named.flat_map(ValueDifference::list_subjects).collect(),
+            subjects: named.flat_map(ValueDifference::list_search_terms).collect(),
             blocks: blocks.clone().unwrap_or_default(),
             consent: consent.clone(),
             excused_by: Vec::new(),
@@ -186,7 +188,7 @@ impl Resource for InForceResource {
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let warning = self.attributes.warning.as_ref()?;
         let differences = self.list_differences(facts).ok()?;
-        let subjects = differences.first()?.list_subjects().into_iter().map(ProblemSubject::Value);
+        let subjects = differences.first()?.list_search_terms().into_iter().map(ProblemSubject::Value);
         Some(self.explain(Problem::warning(warning).about(subjects), &differences))
     }
 
@@ -198,14 +200,14 @@ impl Resource for InForceResource {
 
 impl InForceResource {
     fn request(&self) -> FactRequest {
-        InForceFact::request(&self.add_values(&self.attributes.read))
+        InForceFact::request(&self.prepend_values_variable(&self.attributes.read))
     }
 
     fn list_values(&self) -> impl Iterator<Item = &(String, String)> {
         self.attributes.values.iter().flat_map(|values| &values.0)
     }
 
-    fn add_values(&self, script: &str) -> String {
+    fn prepend_values_variable(&self, script: &str) -> String {
         format!("values={}\n{script}", shell::quote(self.format_values().trim_end_matches('\n')))
     }
 
@@ -256,8 +258,10 @@ impl InForceResource {
 impl ValueDifference {
     /// Returns texts to search for in the data, to find the place that causes the difference. A value as short as `yes` is
     /// left out, because it could belong to any other key.
-    fn list_subjects(&self) -> Vec<String> {
+    fn list_search_terms(&self) -> Vec<String> {
         let AttributeDiff { name, before, after } = &self.attribute;
+        // `after` is missing if the resource has no `values`. `before` is then a whole line that `read` has printed, and
+        // the terms are the parts that it quotes in backticks.
         let Some(wanted) = after else {
             return before.iter().flat_map(|line| line.split('`').skip(1).step_by(2)).map(str::to_owned).collect();
         };

@@ -80,21 +80,25 @@ fn build_query(grant: &Grant) -> String {
         Ensure::Present => privileges.iter().map(|name| format!("SELECT '{name}'")).collect::<Vec<_>>().join(" UNION "),
         Ensure::Absent => "SELECT '' FROM DUAL WHERE FALSE".to_owned(),
     };
-    // The condition that selects the privileges to revoke.
-    let excess = match (grant.attributes.ensure, privileges.is_empty()) {
+    // Only the right `all` includes `DROP`.
+    let wants_all = privileges.contains("DROP");
+    let revoke_condition = match (grant.attributes.ensure, privileges.is_empty()) {
         // Later versions have further privileges, which belong to `all`.
-        (Ensure::Present, _) if privileges.contains("DROP") => "FALSE".to_owned(),
+        (Ensure::Present, _) if wants_all => "FALSE".to_owned(),
         (Ensure::Present, _) => format!("privilege NOT IN ({list})"),
         (Ensure::Absent, true) => "TRUE".to_owned(),
         (Ensure::Absent, false) => format!("privilege IN ({list})"),
     };
-    let spare = |sql, scope: &GrantAttributes| format!("{sql} AND place <> '{}'", scope.list_inner_parts().concat());
-    let excess = grant.spared.iter().flatten().fold(excess, spare);
+    // When a grant has left the data, the rights on the tables or the database of still declared grants are kept.
+    let spare = |sql, remaining_grant: &GrantAttributes| {
+        format!("{sql} AND place <> '{}'", remaining_grant.list_inner_parts().concat())
+    };
+    let revoke_condition = grant.spared.iter().flatten().fold(revoke_condition, spare);
 
     // In a grant on a whole database, `_` matches any character.
     let escape = if grant.table.is_empty() { "\\\\_" } else { "_" };
     let pattern = grant.database.replace('_', escape);
-    let place = if grant.table.is_empty() { "*".to_owned() } else { format!("`{}`", grant.table) };
+    let quoted_table = if grant.table.is_empty() { "*".to_owned() } else { format!("`{}`", grant.table) };
     let (user, host) = split_account(&grant.attributes.to);
     let values = [
         ("wanted", wanted),
@@ -102,8 +106,8 @@ fn build_query(grant: &Grant) -> String {
         ("pattern", format!("'{pattern}'")),
         ("database", format!("'{}'", grant.database)),
         ("table", format!("'{}'", grant.table)),
-        ("target", format!("'`{pattern}`.{place}'")),
-        ("excess", excess),
+        ("target", format!("'`{pattern}`.{quoted_table}'")),
+        ("excess", revoke_condition),
     ];
     fill_query(QUERY, &values)
 }

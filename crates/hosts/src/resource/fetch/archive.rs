@@ -89,7 +89,7 @@ impl Resource for ArchiveResource {
 
         let addresses = KnownAddresses::read(self, url, facts);
         match changes.iter_mut().find(|change| change.diff.has("archive")) {
-            Some(unpacking) => addresses.forget_others(unpacking),
+            Some(unpacking) => addresses.forget_outdated_addresses(unpacking),
             None if addresses.has_changed => {
                 let action = OperationAction::script(format_check_call(url, &self.sha256) + "\n");
                 changes.insert(0, addresses.build_check(self, url, action));

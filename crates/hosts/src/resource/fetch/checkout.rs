@@ -107,7 +107,8 @@ impl Resource for CheckoutResource {
             brings: vec![Effect::Path(self.name().to_owned()), Effect::Filled(self.name().to_owned())],
             ..ResourceChange::default()
         };
-        let commit = self.find_commit(facts, fact.find_local_refs(), fact.git == Git::Missing)?;
+        let allows_empty_refs = fact.git == Git::Missing;
+        let commit = self.find_commit(facts, fact.find_local_refs(), allows_empty_refs)?;
         let after = format!("{} ({})", shorten_commit(&commit), self.attributes.revision());
         if fact.state != FolderState::Clone {
             change.diff.add("commit", None, Some(&after));
@@ -148,13 +149,17 @@ impl Resource for CheckoutResource {
     fn simulate(&self, facts: &mut Facts) {
         let CheckoutAttributes { repo, owner, .. } = &self.attributes;
         let refs = facts.read::<CheckoutFact>(&self.request()).ok().and_then(|fact| fact.find_local_refs());
-        let commit = self.find_commit(facts, refs.clone(), true).unwrap_or(self.attributes.revision().to_owned());
+        let allows_empty_refs = true;
+        let commit =
+            self.find_commit(facts, refs.clone(), allows_empty_refs).unwrap_or(self.attributes.revision().to_owned());
 
+        // The first lines of git's output, as `CheckoutFact::read_clone` reads them.
+        let (head, set_by_suil, url, remote_branch) = (commit.clone(), commit, repo.clone(), "origin".to_owned());
         let fact = CheckoutFact {
             state: FolderState::Clone,
             owner: owner.clone(),
             git: Git::Installed { refs: LocalRefs(refs) },
-            git_output: Some(vec![commit.clone(), commit, repo.clone(), "origin".to_owned()]),
+            git_output: Some(vec![head, set_by_suil, url, remote_branch]),
             lacks: None,
             writer: None,
         };
@@ -169,7 +174,8 @@ impl Resource for CheckoutResource {
 impl CheckoutRules for CheckoutResource {
     fn find_wanted_commit(&self, facts: &Facts) -> Option<String> {
         let fact: CheckoutFact = facts.read(&self.request()).ok()?;
-        self.find_commit(facts, fact.find_local_refs(), false).ok()
+        let allows_empty_refs = false;
+        self.find_commit(facts, fact.find_local_refs(), allows_empty_refs).ok()
     }
 
     fn list_edited_files(&self, facts: &Facts) -> Vec<String> {
@@ -247,9 +253,11 @@ impl CheckoutResource {
     /// Returns the edited files that another commit replaces, and refuses to lose any other work on the node.
     fn check_edits(&self, clone: &GitClone, facts: &Facts, effects: &PlannedEffects) -> Result<Vec<String>, Problem> {
         let edits = self.list_edited_files(facts);
+        // `edits` leaves out what is no plain edit, and all after the first `MOST_EDITS`.
+        let has_other_changes = edits.len() < clone.changes.len();
 
         // Only plain edits can be replaced: not a file that another resource declares, and not an unfinished merge.
-        if edits.iter().any(|path| effects.declared_paths.contains(path)) || edits.len() < clone.changes.len() {
+        if edits.iter().any(|path| effects.declared_paths.contains(path)) || has_other_changes {
             let problem = self.problem("files of the checkout were changed on the node");
             let problem = clone.changes.iter().take(5).cloned().fold(problem, Problem::note);
             return Err(problem.help("commit and push the changes there, or undo them with `git reset --hard`"));
@@ -277,14 +285,25 @@ impl CheckoutResource {
     }
 
     /// The commit that the revision means, or the revision itself if nobody could ask the repository.
-    fn find_commit(&self, facts: &Facts, local_refs: Option<String>, without_git: bool) -> Result<String, Problem> {
+    ///
+    /// With `allows_empty_refs`, as for a node that has no git yet, an empty answer counts as not asked. Otherwise it
+    /// means that the repository lacks the revision.
+    fn find_commit(
+        &self,
+        facts: &Facts,
+        local_refs: Option<String>,
+        allows_empty_refs: bool,
+    ) -> Result<String, Problem> {
         let revision = self.attributes.revision();
         let refs = match RemoteRevision::of_resource(self) {
             Some(remote) => self.read_remote_refs(facts, &remote.request())?,
             None if is_commit(revision) => None,
             None => local_refs,
         };
-        let Some(refs) = refs.filter(|refs| !refs.is_empty() || !without_git) else { return Ok(revision.to_owned()) };
+        let Some(refs) = refs else { return Ok(revision.to_owned()) };
+        if refs.is_empty() && allows_empty_refs {
+            return Ok(revision.to_owned());
+        }
 
         find_commit_in_refs(&refs, revision).ok_or_else(|| {
             let problem = self.problem(&format!("{} has no `{revision}`", self.attributes.repo)).about_value(revision);

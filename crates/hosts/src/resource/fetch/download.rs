@@ -130,7 +130,7 @@ impl Resource for DownloadResource {
         }
 
         for change in changes.iter_mut().filter(|change| writes_content(change)) {
-            addresses.forget_others(change);
+            addresses.forget_outdated_addresses(change);
             // Nothing but the remembered address shows that an existing file is outdated.
             change.traits.follows_memory =
                 must_download && addresses.has_changed && change.verb != OperationVerb::Create;

@@ -58,16 +58,18 @@ impl KnownAddresses {
             memory.managed.list_kind(ENTRY).filter_map(read_address).unzip();
 
         let is_known = [url, &remove_signature(url)].iter().any(|url| addresses.contains(&digest_address(url)));
+        // The entry for the declared address and checksum stays. All other entries for this path are outdated.
         let wanted_entry = resource.as_scoped().and_then(ScopeRules::scope_entry);
         entries.retain(|entry| Some(entry) != wanted_entry.as_ref());
         KnownAddresses { has_changed: !addresses.is_empty() && !is_known, outdated: entries }
     }
 
-    pub fn forget_others(&self, change: &mut ResourceChange) {
+    pub fn forget_outdated_addresses(&self, change: &mut ResourceChange) {
         change.removed_parts.extend(self.outdated.iter().cloned());
     }
 
-    /// The change for a new address with the old checksum. A mirror passes, and a new release fails.
+    /// The change for a new address with the old checksum. The node checks that the address serves a file with that
+    /// checksum. A mirror of the same file passes. The address of a new version fails, as its checksum was not updated.
     pub fn build_check(&self, resource: &dyn Resource, url: &str, action: OperationAction) -> ResourceChange {
         let mut change = ResourceChange {
             verb: OperationVerb::Run,
@@ -78,7 +80,7 @@ impl KnownAddresses {
             ..ResourceChange::default()
         };
         (change.traits.triggers_nothing, change.traits.follows_memory) = (true, true);
-        self.forget_others(&mut change);
+        self.forget_outdated_addresses(&mut change);
         change
     }
 }

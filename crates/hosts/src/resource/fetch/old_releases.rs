@@ -43,8 +43,8 @@ struct OldReleasesFact {
 #[derive(Debug)]
 struct OldReleases {
     common: CommonAttributes,
-    /// `None` if the `release` of the same folder builds the new release.
-    current: Option<String>,
+    /// The attribute `current`. `None` if the `release` of the same folder builds the new release.
+    new_release_name: Option<String>,
     /// `-` if no checkout is taken for a release.
     repo: String,
 }
@@ -56,7 +56,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         let problem = from.attribute_problem("current", &format!("is `{}`", current.escape_debug()));
         return Err(problem.expected(format!("expected the name of a folder in {path}")));
     }
-    Ok(Arc::new(OldReleases { common: from.common(path)?, current, repo: repo.unwrap_or("-".to_owned()) }))
+    let repo = repo.unwrap_or("-".to_owned());
+    Ok(Arc::new(OldReleases { common: from.common(path)?, new_release_name: current, repo }))
 }
 
 impl_declared!(OldReleases, KIND.name);
@@ -67,27 +68,28 @@ impl Resource for OldReleases {
     }
 
     fn wanted(&self) -> PlainValue {
-        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("current", self.current.to_value())])
+        PlainValue::from_iter([("path", PlainValue::from(self.name())), ("current", self.new_release_name.to_value())])
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: OldReleasesFact = facts.require(self, &self.request())?;
-        let new_release = find_release_path(facts, self.name());
-        if self.current.is_none() && new_release.is_none() {
+        let built_release_path = find_release_path(facts, self.name());
+        if self.new_release_name.is_none() && built_release_path.is_none() {
             return Err(path::unknown_state_problem(self, "it has no `current`, and no `release` has this folder"));
         }
-        if self.current.is_none() && !effects.has(&Effect::Replaced(format!("{}/current", self.name()))) {
+        // If a `release` builds the new release, old ones are removed only by a plan that moves the symlink `current`.
+        if self.new_release_name.is_none() && !effects.has(&Effect::Replaced(format!("{}/current", self.name()))) {
             return Ok(Vec::new());
         }
 
         // Until a deploy has passed its checks, the current release may be broken, and the older ones are the way back.
-        if new_release.is_some() && NodeMemory::read(facts).has_unproven_runs() {
+        if built_release_path.is_some() && NodeMemory::read(facts).has_unproven_runs() {
             return Ok(Vec::new());
         }
 
         let mut changes = Vec::new();
         for release in fact.releases.iter().map(|name| format!("{}/{name}", self.name())) {
-            if !effects.declared_paths.iter().chain(&new_release).any(|used| path::is_below(used, &release)) {
+            if !effects.declared_paths.iter().chain(&built_release_path).any(|used| path::is_below(used, &release)) {
                 changes.push(ResourceChange {
                     verb: OperationVerb::Remove,
                     title: format!("remove the old release {release}"),
@@ -122,10 +124,10 @@ pub fn find_swept_folder(resource: &dyn Resource) -> Option<&str> {
 }
 
 impl OldReleases {
-    /// Without `current`, the request names `..`, which is no release. The node then lists all releases that are not in
-    /// use.
+    /// Without `new_release_name`, the request names `..`, which is no release. The node then lists all releases that
+    /// are not in use.
     fn request(&self) -> FactRequest {
-        let current = self.current.as_deref().unwrap_or("..");
-        FactRequest::typed::<OldReleasesFact>(KIND.name, [self.name(), current, &self.repo])
+        let new_release_name = self.new_release_name.as_deref().unwrap_or("..");
+        FactRequest::typed::<OldReleasesFact>(KIND.name, [self.name(), new_release_name, &self.repo])
     }
 }

@@ -38,7 +38,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-/// A node lists what suil manages on it. Such an entry has this kind for a unit that suil has enabled.
+/// A node keeps a list of what suil manages on it. This is the kind of the entry for a unit that suil has enabled.
 pub const BOOT_ENTRY: &str = "enabled";
 /// The kind of the entry for a unit that was enabled, but did not run until suil started it. It may not work without the
 /// settings from suil.
@@ -243,7 +243,7 @@ impl Resource for ServiceResource {
         let states = self.choose_states(&found, effects);
         self.check_unit(&found, states, effects)?;
 
-        // A service that its socket starts is enabled already, unless the socket is declared too.
+        // A service that its socket starts counts as enabled, unless the socket is declared too.
         let is_declared = |socket: &String| effects.declared.iter().any(|declared| declared.name() == socket);
         if self.states().enabled == Some(true) && found.socket.as_ref().is_some_and(|socket| !is_declared(socket)) {
             found.enabled = "enabled".to_owned();
@@ -266,7 +266,8 @@ impl Resource for ServiceResource {
         let mut change = ResourceChange { creates, ..self.change_states(steps, OperationVerb::Change) };
         self.note_boot_link(&mut change);
 
-        let is_revived = !creates && !found.is_up() && change.service.is_some();
+        let starts_service = change.service.is_some();
+        let is_revived = !creates && !found.is_up() && starts_service;
         if is_revived && !NodeMemory::read(facts).managed.contains(&self.id()) {
             change.made_parts.push(ResourceId::new(REVIVAL_ENTRY, &self.unit));
         }
@@ -385,7 +386,7 @@ impl ServiceResource {
                 .problem("it is masked on the node, so it cannot start")
                 .help("set `masked = False` if it should run"));
         }
-        if states.enabled == Some(true) && found.lacks_install() && !self.is_brought(effects) {
+        if states.enabled == Some(true) && found.lacks_install() && !self.is_unit_written_by_plan(effects) {
             return Err(self
                 .problem(&format!("{} has no [Install] section, so nothing starts it at boot", self.unit))
                 .help("add `[Install]` and `WantedBy=multi-user.target` to the unit, or remove `enabled`"));
@@ -402,7 +403,7 @@ impl ServiceResource {
     /// it.
     fn compare_missing(&self, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
         let ServiceStates { running, enabled, masked } = self.states();
-        let may_come = effects.any_package() || self.is_brought(effects);
+        let may_come = effects.any_package() || self.is_unit_written_by_plan(effects);
         let is_masked = masked == Some(true);
 
         if self.is_wanted() && !may_come {
@@ -421,9 +422,13 @@ impl ServiceResource {
             return Ok(Vec::new());
         }
 
-        let expected = UnitState::after_install(may_come && running == Some(false), may_come && enabled == Some(false));
+        // The package is assumed to leave the opposite of the wanted state, so that the plan has every needed step.
+        let assumes_running = may_come && running == Some(false);
+        let assumes_enabled = may_come && enabled == Some(false);
+        let expected = UnitState::after_install(assumes_running, assumes_enabled);
         let steps = ServiceSteps::plan(self.choose_states(&expected, effects), &expected, self.start_step());
-        let after = if self.is_brought(effects) { "its unit file is written" } else { "the package is installed" };
+        let after =
+            if self.is_unit_written_by_plan(effects) { "its unit file is written" } else { "the package is installed" };
 
         // A package starts its services by itself, but not the instances that the user has named.
         let is_named_instance = self.unit.contains('@') && !self.place().is_some_and(is_stock_place);
@@ -470,7 +475,7 @@ impl ServiceResource {
     }
 
     /// True if this plan writes the unit, the template of this instance, or the script of OpenRC.
-    fn is_brought(&self, effects: &PlannedEffects) -> bool {
+    fn is_unit_written_by_plan(&self, effects: &PlannedEffects) -> bool {
         let script = format!("/etc/init.d/{}", self.unit.trim_end_matches(".service"));
         effects.has(&Effect::Unit(self.unit.clone()))
             || effects.has(&Effect::Path(script))

@@ -1,5 +1,10 @@
--- The statements that give the user :grantee exactly its rights on a database or one of its tables. In :pattern, the name
--- of the database is a pattern of MariaDB; :excess decides which rights are taken away.
+-- The statements that give the user :grantee exactly its rights on a database or one of its tables.
+--   :wanted   a query with one row for each privilege that the user should have
+--   :table    the name of the table, or '' for the whole :database
+--   :pattern  the name of the database as MariaDB stores it in the grant: for a whole database, `_` is escaped
+--   :target   what follows ON in the GRANT: `pattern`.* or `pattern`.`table`
+--   :excess   the condition for the rows of `granted` that are revoked
+-- The column `place` is the table of a granted privilege, or '' for the whole database. Only :excess reads it.
 WITH wanted (privilege) AS (:wanted),
 granted (place, target, privilege) AS (
     SELECT '', CONCAT('`', TABLE_SCHEMA, '`.*'), PRIVILEGE_TYPE FROM information_schema.SCHEMA_PRIVILEGES

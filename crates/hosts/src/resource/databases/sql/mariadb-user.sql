@@ -1,5 +1,5 @@
 -- The state of a user. `hash` has the ways to log in, each as `plugin:digest`, so that no verifier leaves the server.
--- `invalid` is a password that nobody has.
+-- A verifier is the stored form of a password, here `authentication_string`.
 SELECT 'state=present',
     CONCAT('hash=', CONCAT_WS(' ',
         CONCAT(JSON_VALUE(Priv, '$.plugin'), ':', SHA2(COALESCE(JSON_VALUE(Priv, '$.authentication_string'), ''), 256)),
