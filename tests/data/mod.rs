@@ -4,6 +4,7 @@
 
 mod affected_nodes; // `suil diff` and `--affected`
 mod catalogue; // lookups, order, selection and explanations
+mod computed_values; // `!CODE`
 mod data_corpus; // loading, merging and decrypting the shared corpora
 mod editor_schemas; // the JSON Schemas that editors use
 mod final_values; // `fields`, `same`, `!TEXT` and `!FILE`

@@ -17,7 +17,7 @@ fn a_password_a_name_a_path_an_owner_and_a_mode_stop_the_node() {
         ("user ops: {plain_password: '{{ unknown }}'}", "no such value in `vars`"),
         ("user ops: {plain_password: 'canary{{ app }}'}", "write `{vars.app}` in place of `{{ app }}`"),
         ("user ops: {groups: ['{{app}}']}", "write `!VALUE vars.app`"),
-        ("directory /srv/{{ item }}:", "the data has no loops"),
+        ("directory /srv/{{ item }}:", "`tools: !CODE '[package(item) for item in vars.tools]'`"),
         ("directory /srv/{vars.app}:", "write `name: !TEXT \"/srv/{vars.app}\"`"),
         ("package {{ app }}:", "write `name: !VALUE vars.app`"),
         ("directory /srv/{{ port }}:", "write `name: !TEXT \"/srv/{vars.port}\"`"),

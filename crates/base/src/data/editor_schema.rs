@@ -12,16 +12,23 @@ use crate::core::PlainValue;
 /// The JSON Schema dialect of every schema that suil prints.
 pub const DIALECT: &str = "https://json-schema.org/draft/2020-12/schema";
 
-/// The pattern of the path after a `!VALUE`, or of a `!TEXT` with a value in it.
-const OWN_VALUE: &str = r"([A-Za-z][\w-]*(\.[\w-]+)+|.*\{[\w.-]+\}.*)";
+/// The pattern of the path after a `!VALUE`, of a `!TEXT` with a value in it, or of a `!CODE` that reads a variable or a fact.
+const OWN_VALUE: &str = r"([A-Za-z][\w-]*(\.[\w-]+)+|.*\{[\w.-]+\}.*|[\s\S]*\b(vars|suil|facts)\.[\s\S]*)";
 
 /// Every tag with each form of value that it allows, in the format of `yaml.customTags`.
 pub fn list_custom_tags() -> Vec<String> {
     let forms =
         |strategy: MergeStrategy| ["scalar", "sequence", "mapping"].map(|form| format!("{} {form}", strategy.name()));
-    let fixed =
-        ["!LOOKUP mapping", "!VALUE scalar", "!TEXT scalar", "!FILE scalar", "!ENC sequence", "!SECRET_FROM mapping"]
-            .map(str::to_owned);
+    let fixed = [
+        "!LOOKUP mapping",
+        "!VALUE scalar",
+        "!TEXT scalar",
+        "!FILE scalar",
+        "!CODE scalar",
+        "!ENC sequence",
+        "!SECRET_FROM mapping",
+    ]
+    .map(str::to_owned);
     MergeStrategy::ALL.into_iter().flat_map(forms).chain(fixed).collect()
 }
 

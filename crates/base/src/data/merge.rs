@@ -4,7 +4,10 @@
 //! table in the manual, "Data").
 
 mod by_name;
+mod deferred;
 mod delete;
+
+pub use deferred::DeferredMerge;
 
 use super::tagged_value::{MergeStrategy, TaggedContent, TaggedEntry};
 use super::{ResolvedScalar, TaggedValue, YamlEntry, YamlKind, YamlMap, YamlValue};
@@ -67,6 +70,10 @@ impl MergePath<'_> {
 
 impl ValueMerger {
     fn join(&mut self, lower: Option<YamlValue>, later: &TaggedValue, path: &MergePath) -> Option<YamlValue> {
+        if let Some(deferred) = lower.as_ref().and_then(|lower| deferred::defer_merge(lower, later)) {
+            return Some(deferred);
+        }
+
         let strategy = later.tag.map(|tag| tag.strategy);
         if strategy == Some(MergeStrategy::Delete) {
             return self.delete(lower?, later, path);
@@ -207,6 +214,10 @@ fn join_plain_map(mut below: Arc<YamlMap>, over: &Arc<YamlMap>) -> Arc<YamlMap> 
             (YamlKind::Map(_), YamlKind::Map(_)) | (YamlKind::List(_), YamlKind::List(_)) => {
                 let lower = std::mem::replace(&mut slot.value, entry.value.clone());
                 slot.value = join_plain(lower, &entry.value);
+            }
+            (YamlKind::Lookup(_), _) | (_, YamlKind::Lookup(_)) => {
+                let deferred = deferred::defer_merge(&slot.value, &entry.value.clone().into());
+                *slot = deferred.map_or_else(|| entry.clone(), |value| YamlEntry { key: entry.key, value });
             }
             _ => *slot = entry.clone(),
         }

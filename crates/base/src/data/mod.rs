@@ -3,6 +3,7 @@
 //! Enters: YAML text. Leaves: [`YamlValue`] trees, merged. Never connects, never decrypts unasked, never prints.
 
 pub mod editor_schema;
+pub mod expression;
 pub mod key_reader;
 pub mod merge;
 pub mod scalar_resolution;

@@ -1,5 +1,6 @@
 //! The tree that data files become.
 
+use super::merge::DeferredMerge;
 use crate::core::{Place, PlainValue};
 use indexmap::IndexMap;
 use std::sync::Arc;
@@ -18,7 +19,7 @@ pub enum YamlKind {
     Map(Arc<YamlMap>),
     /// `!ENC[…]` or `!SECRET_FROM`, not revealed.
     Secret(Arc<Ciphertext>),
-    /// `!LOOKUP {…}`, `!VALUE`, `!TEXT` or `!FILE`, not expanded.
+    /// `!LOOKUP {…}`, `!VALUE`, `!TEXT`, `!FILE` or `!CODE`, not expanded.
     Lookup(Arc<LookupQuery>),
 }
 
@@ -95,7 +96,7 @@ impl TextPart {
     }
 }
 
-/// A parsed `!LOOKUP`, `!VALUE`, `!TEXT` or `!FILE`.
+/// A parsed `!LOOKUP`, `!VALUE`, `!TEXT`, `!FILE` or `!CODE`.
 #[derive(Clone, PartialEq, Debug)]
 pub struct LookupQuery {
     /// The dotted path to read on each node, or the text after another tag. With `fields`, their paths for messages.
@@ -119,6 +120,8 @@ pub struct LookupQuery {
     pub required: bool,
     /// The result is the value itself instead of a list.
     pub one: bool,
+    /// Set if the marker stands for a `!CODE` together with the value of another layer.
+    pub merge: Option<Box<DeferredMerge>>,
 }
 
 impl LookupQuery {
@@ -137,12 +140,21 @@ impl LookupQuery {
             from,
             required: true,
             one: true,
+            merge: None,
         }
     }
 
     /// The tag and the field, for output: `!LOOKUP nginx.port`.
     pub fn to_marker(&self) -> String {
-        format!("{} {}", self.from.tag(), self.field)
+        match self.from {
+            LookupSource::Code => format!("!CODE {}", Vec::from_iter(self.field.lines().map(str::trim)).join(" ")),
+            _ => format!("{} {}", self.from.tag(), self.field),
+        }
+    }
+
+    /// The two values of [`LookupQuery::merge`]; empty for any other marker.
+    pub fn list_merged_parts(&self) -> &[YamlValue] {
+        self.merge.as_ref().map_or(&[], |merge| &merge.parts)
     }
 
     /// True for `!LOOKUP`.
@@ -175,6 +187,8 @@ pub enum LookupSource {
     Text,
     /// `!FILE`: a file of the workspace.
     File,
+    /// `!CODE`: a Starlark expression over the values that `!VALUE` can read.
+    Code,
 }
 
 impl LookupSource {
@@ -184,6 +198,7 @@ impl LookupSource {
             LookupSource::OwnValue => "!VALUE",
             LookupSource::Text => "!TEXT",
             LookupSource::File => "!FILE",
+            LookupSource::Code => "!CODE",
         }
     }
 }
@@ -226,8 +241,22 @@ impl YamlValue {
             || match &self.kind {
                 YamlKind::List(list) => list.iter().any(|item| item.any(test)),
                 YamlKind::Map(map) => map.values().any(|entry| entry.value.any(test)),
+                YamlKind::Lookup(marker) => marker.list_merged_parts().iter().any(|part| part.any(test)),
                 _ => false,
             }
+    }
+
+    /// True if the value is a secret, or contains one.
+    pub fn has_secret(&self) -> bool {
+        self.any(&|kind| matches!(kind, YamlKind::Secret(_)))
+    }
+
+    /// The marker, if the value is a `!CODE`.
+    pub fn as_code(&self) -> Option<&Arc<LookupQuery>> {
+        match &self.kind {
+            YamlKind::Lookup(marker) if marker.from == LookupSource::Code => Some(marker),
+            _ => None,
+        }
     }
 
     /// The name of the type in messages.
@@ -284,7 +313,28 @@ impl YamlValue {
     }
 }
 
+impl YamlEntry {
+    /// Adds the entry to a mapping. If `key` is taken, it gets a number, as in `file /a #2`.
+    pub fn add_with_free_key(self, key: &str, map: &mut YamlMap) {
+        let mut free_key = key.to_owned();
+        while map.contains_key(free_key.as_str()) {
+            free_key = format!("{free_key} #{}", map.len() + 1);
+        }
+        map.insert(free_key.into(), self);
+    }
+}
+
 impl YamlScalar {
+    /// True for a number that would be printed differently than it is written, such as `0644` or `1.10`.
+    pub fn is_unusual_number(&self) -> bool {
+        match self.resolved {
+            ResolvedScalar::Int(number) => number.to_string() != *self.text,
+            // A fact has no text of its own.
+            ResolvedScalar::Float(number) => self.plain && format!("{number:?}") != *self.text,
+            _ => false,
+        }
+    }
+
     pub fn to_plain_value(&self) -> PlainValue {
         match self.resolved {
             ResolvedScalar::Null => PlainValue::Null,

@@ -3,7 +3,7 @@
 use super::jinja_in_data::find_unreplaced_variables;
 use super::layer_set::LayerSet;
 use super::lookup::{FactSource, LookupCache, LookupResult, NodeLookups, OwnData, warn_of_unread_facts};
-use super::node_entry::{NodeEntry, has_secret};
+use super::node_entry::NodeEntry;
 use super::node_file::NodeFile;
 use super::node_layers::MergedNode;
 use super::node_selection::{NodeSelection, SelectedNode, select_nodes};
@@ -212,7 +212,7 @@ pub(super) fn finish_node_entry(
     merged: MergedNode,
     answers: &mut LookupCache,
 ) -> Result<NodeEntry> {
-    let has_secrets = merged.value.as_ref().is_some_and(has_secret);
+    let has_secrets = merged.value.as_ref().is_some_and(suil_base::data::YamlValue::has_secret);
     if has_secrets && let Some(data) = &merged.value {
         workspace.check_module_secrets(data)?;
     }

@@ -67,7 +67,10 @@ fn reveal_secrets(value: &YamlValue, vault: &Vault, asks_stores: bool) {
         YamlKind::Secret(cipher) if asks_stores || !cipher.needs_store() => drop(vault.reveal(cipher, "", value.place)),
         YamlKind::List(list) => list.iter().for_each(|item| reveal_secrets(item, vault, asks_stores)),
         YamlKind::Map(map) => map.values().for_each(|slot| reveal_secrets(&slot.value, vault, asks_stores)),
-        YamlKind::Secret(_) | YamlKind::Scalar(_) | YamlKind::Lookup(_) => {}
+        YamlKind::Lookup(marker) => {
+            marker.list_merged_parts().iter().for_each(|part| reveal_secrets(part, vault, asks_stores));
+        }
+        YamlKind::Secret(_) | YamlKind::Scalar(_) => {}
     }
 }
 

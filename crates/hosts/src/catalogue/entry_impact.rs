@@ -6,6 +6,7 @@
 mod lookup_comparison;
 mod value_difference;
 
+pub(super) use value_difference::is_written_alike;
 pub use value_difference::{DifferenceKind, ValueDifference};
 
 use super::build_catalogue::Catalogue;
@@ -197,7 +198,7 @@ fn compare_entries(
         let (old, new) = (had.then(|| before.merged_slice(key)).flatten(), after.merged_slice(key));
         // Most values are the same. Then the lists of their lookups are not needed.
         if let (Some(old), Some(new)) = (&old, &new)
-            && value_difference::is_written_alike(old, new)
+            && is_written_alike(old, new)
             && lookups.finds_same(before, old, after, new)
         {
             continue;

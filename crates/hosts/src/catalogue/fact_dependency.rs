@@ -202,6 +202,9 @@ fn list_fact_paths(lookup: &LookupQuery) -> impl Iterator<Item = &str> {
 
 fn visit_lookups(value: &YamlValue, found: &mut dyn FnMut(&LookupQuery, Place)) {
     match &value.kind {
+        YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => {
+            merge.parts.iter().for_each(|part| visit_lookups(part, found));
+        }
         YamlKind::Lookup(lookup) => found(lookup, value.place),
         YamlKind::List(list) => list.iter().for_each(|item| visit_lookups(item, found)),
         YamlKind::Map(map) => map.values().for_each(|slot| visit_lookups(&slot.value, found)),

@@ -3,6 +3,8 @@
 //! A marker is answered once for all entries that contain it, and replaced only when the data of an entry is used. Ten
 //! thousand nodes that each list every other node would be a hundred million values, which are never needed at once.
 
+mod computed_commands;
+mod computed_value;
 mod fact_path;
 mod fact_sources;
 mod job_nodes;
@@ -36,7 +38,11 @@ use std::collections::HashMap;
 use std::sync::Arc;
 use suil_base::core::{Place, Problem, Result};
 use suil_base::data::{
-    LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue, is_same_value,
+    LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue,
+    expression::SOURCE_KEY,
+    is_same_value,
+    merge::DeferredMerge,
+    merge_layer,
     yaml_value::{LookupSource, SelfInclusion},
 };
 
@@ -44,8 +50,10 @@ use suil_base::data::{
 #[derive(Clone, Debug, Default)]
 pub struct NodeLookups {
     by_marker: HashMap<usize, (Arc<LookupQuery>, Arc<LookupAnswer>)>,
-    /// The answers to `!VALUE`, `!TEXT` and `!FILE`.
+    /// The answers to `!VALUE`, `!TEXT`, `!FILE` and `!CODE`.
     own: HashMap<usize, (Arc<LookupQuery>, OwnValue)>,
+    /// The files in `lib/`, if the data has a `!CODE`.
+    library_files: Arc<[String]>,
     /// The facts of the node itself that these have used.
     own_facts: Vec<FactSource>,
     pub job_nodes: job_nodes::JobNodes,
@@ -78,12 +86,15 @@ impl NodeLookups {
         let mut values = NodeValues::new(workspace, node_file, Some(own), cache);
         values.resolve_all(own.data);
         values.check_size(own.data);
+        values.check_computed_resources(own.data);
 
         if let Some(resources) = own.data.get(crate::library::RESOURCES_MODULE).filter(|_| values.problems.is_empty()) {
             values.protect_commands(resources, &[]);
+            values.protect_computed_commands(crate::library::RESOURCES_MODULE, resources);
         }
         if let Some(apps) = own.data.get(crate::library::APPS_MODULE).filter(|_| values.problems.is_empty()) {
             values.protect_release_commands(apps);
+            values.protect_computed_commands(crate::library::APPS_MODULE, apps);
             if own.modules.iter().any(|module| module == crate::library::APPS_MODULE) {
                 values.lookups.job_nodes = job_nodes::choose_job_nodes(&mut values, apps)?;
             }
@@ -127,11 +138,11 @@ impl NodeLookups {
         self.own.values().filter_map(|(_, own)| own.value.as_ref())
     }
 
-    /// The paths that `!FILE` has read, also on the nodes that its lookups read.
+    /// The paths that `!FILE` and `!CODE` have read, also on the nodes that its lookups read.
     pub(super) fn list_files(&self) -> impl Iterator<Item = &str> {
         let own = self.own.values().map(|(lookup, _)| lookup).filter(|lookup| lookup.from == LookupSource::File);
         let foreign = self.by_marker.values().flat_map(|(_, answer)| &answer.files);
-        own.map(|lookup| &lookup.field).chain(foreign).map(String::as_str)
+        own.map(|lookup| &lookup.field).chain(foreign).chain(&*self.library_files).map(String::as_str)
     }
 
     /// The place where the value of a `!VALUE` was written.
@@ -168,6 +179,10 @@ impl NodeLookups {
 
     fn expand_changed(&self, value: &YamlValue, node: u32) -> Expansion {
         let kind = match &value.kind {
+            YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => {
+                // A merge that fails was reported when the markers were resolved.
+                return self.merge_parts(merge, node).unwrap_or(Expansion::Same);
+            }
             YamlKind::Lookup(lookup) if self.is_unknown(lookup, node) => return Expansion::Same,
             YamlKind::Lookup(lookup) if lookup.one => {
                 return match self.find_one(lookup, node) {
@@ -189,6 +204,9 @@ impl NodeLookups {
                     }
                     let copy = copy.get_or_insert_with(|| YamlMap::clone(map));
                     match expansion {
+                        Expansion::Value(entries) if self.gives_resources(&slot.value) => {
+                            replace_label(copy, key, &entries);
+                        }
                         Expansion::Value(value) => drop(copy.insert(key.clone(), YamlEntry { key: slot.key, value })),
                         _ => drop(copy.shift_remove(key)),
                     }
@@ -201,6 +219,34 @@ impl NodeLookups {
             YamlKind::Scalar(_) | YamlKind::Secret(_) => return Expansion::Same,
         };
         Expansion::Value(YamlValue { kind, place: value.place })
+    }
+
+    /// Merges a `!CODE` with the value of another layer, as if its result were written in its place.
+    fn merge_parts(&self, merge: &DeferredMerge, node: u32) -> Result<Expansion> {
+        let [lower, upper] = &merge.parts;
+        let is_unknown = |value: &Option<YamlValue>| value.as_ref().is_some_and(|value| value.as_code().is_some());
+
+        // Resources under one label replace each other.
+        let is_replaced = self.gives_resources(lower) || self.gives_resources(upper);
+        let lower = if is_replaced { None } else { self.expand(lower, node) };
+        let computed_upper = upper.as_code().map(|_| self.expand(upper, node));
+        if is_unknown(&lower) || computed_upper.as_ref().is_some_and(is_unknown) {
+            return Ok(Expansion::Same);
+        }
+
+        let merged = match computed_upper {
+            Some(None) => lower,
+            Some(Some(computed)) => merge_layer(lower, &computed.into())?,
+            None => merge_layer(lower, &merge.upper)?,
+        };
+        Ok(merged.and_then(|merged| self.expand(&merged, node)).map_or(Expansion::Nothing, Expansion::Value))
+    }
+
+    fn gives_resources(&self, value: &YamlValue) -> bool {
+        value.as_code().is_some_and(|code| match code.list_merged_parts() {
+            [_, upper] => self.gives_resources(upper),
+            _ => self.own.get(&to_address(code)).is_some_and(|(_, own)| own.gives_resources),
+        })
     }
 
     fn expand_list(&self, list: &[YamlValue], node: u32) -> Option<Vec<YamlValue>> {
@@ -240,8 +286,18 @@ impl NodeLookups {
     }
 }
 
-/// The key of a rule for the hosts that it admits.
-const SOURCE_KEY: &str = "from";
+/// Puts the entries that a `!CODE` gives in the place of their label. They get the place of the label, which decides when they run.
+fn replace_label(resources: &mut YamlMap, label: &str, entries: &YamlValue) {
+    let Some((position, _, label)) = resources.shift_remove_full(label) else { return };
+    let written_count = resources.len();
+    for (key, entry) in entries.map().into_iter().flatten() {
+        YamlEntry { key: label.key, value: entry.value.clone() }.add_with_free_key(key, resources);
+    }
+
+    let added = resources.split_off(written_count);
+    let below = resources.split_off(position);
+    resources.extend(added.into_iter().chain(below));
+}
 
 /// A rule whose `from` has found no value admits nobody. Without the key, it would have its default and admit everybody.
 fn keep_lost_source(written: &YamlValue, mut expanded: YamlValue) -> YamlValue {

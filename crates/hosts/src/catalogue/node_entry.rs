@@ -176,11 +176,7 @@ fn find_secrets(value: &YamlValue, places: &mut Vec<Place>) {
         YamlKind::Secret(_) => places.push(value.place),
         YamlKind::List(list) => list.iter().for_each(|item| find_secrets(item, places)),
         YamlKind::Map(map) => map.values().for_each(|slot| find_secrets(&slot.value, places)),
-        YamlKind::Scalar(_) | YamlKind::Lookup(_) => {}
+        YamlKind::Lookup(marker) => marker.list_merged_parts().iter().for_each(|part| find_secrets(part, places)),
+        YamlKind::Scalar(_) => {}
     }
-}
-
-/// True if the value contains a secret.
-pub(super) fn has_secret(value: &YamlValue) -> bool {
-    value.any(&|kind| matches!(kind, YamlKind::Secret(_)))
 }

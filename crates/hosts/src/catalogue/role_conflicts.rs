@@ -81,6 +81,8 @@ fn can_join(earlier: &YamlValue, later: &YamlValue) -> bool {
     };
     match (&earlier.kind, &later.kind) {
         (YamlKind::Map(_), YamlKind::Map(_)) | (YamlKind::List(_), YamlKind::List(_)) => true,
+        (YamlKind::Map(_) | YamlKind::List(_), _) if later.as_code().is_some() => true,
+        (_, YamlKind::Map(_) | YamlKind::List(_)) if earlier.as_code().is_some() => true,
         (YamlKind::Scalar(one), YamlKind::Scalar(other)) if one.text == other.text => true,
         _ => is_unset(earlier) || is_same_value(earlier, later),
     }

@@ -5,7 +5,8 @@ use crate::library::ModuleLibrary;
 use std::fmt::Debug;
 use std::sync::Arc;
 use suil_base::core::Result;
-use suil_base::data::YamlValue;
+use suil_base::data::{YamlValue, expression::ExpressionCompiler};
+use suil_base::template::ModuleFiles;
 
 /// Knows the schemas of modules.
 pub trait SchemaDefaults: Debug + Send + Sync {
@@ -20,6 +21,9 @@ pub trait SchemaDefaults: Debug + Send + Sync {
 
     /// True if the value at this path is code for a shell, or may contain some.
     fn may_be_code(&self, module: &str, path: &[&str]) -> bool;
+
+    /// The interpreter for `!CODE`. `workspace` has the files of the workspace, by their paths from its top.
+    fn open_expressions(&self, workspace: Arc<dyn ModuleFiles>) -> Box<dyn ExpressionCompiler>;
 
     /// True if the facts of the module are Terraform layers.
     fn has_layers(&self, module: &str) -> bool;

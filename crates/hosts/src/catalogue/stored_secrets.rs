@@ -115,6 +115,7 @@ fn find_in_value(value: &YamlValue, key: &str, uses: &mut Vec<StoredSecretUse>) 
         YamlKind::Map(map) => {
             map.iter().for_each(|(name, entry)| find_in_value(&entry.value, &join_key(key, name), uses))
         }
-        YamlKind::Scalar(_) | YamlKind::Lookup(_) => {}
+        YamlKind::Lookup(marker) => marker.list_merged_parts().iter().for_each(|part| find_in_value(part, key, uses)),
+        YamlKind::Scalar(_) => {}
     }
 }

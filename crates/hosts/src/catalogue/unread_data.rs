@@ -96,6 +96,10 @@ fn read_node(workspace: &Workspace, node: &str) -> Option<ModulesAndLayers> {
 }
 
 fn reads_module(lookup: &LookupQuery, module: &str) -> bool {
+    if lookup.from == suil_base::data::yaml_value::LookupSource::Code {
+        return lookup.field.split(|c: char| !c.is_alphanumeric() && c != '_').any(|word| word == module);
+    }
+
     let texts = lookup.fields.iter().map(|(_, path)| path).chain(&lookup.same).chain([&lookup.field]);
     texts.flat_map(|text| text.split('{')).any(|path| path.split('.').next() == Some(module))
 }

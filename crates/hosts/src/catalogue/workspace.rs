@@ -34,7 +34,7 @@ use suil_base::core::{
     nearest::find_nearest,
     problem::ProblemKind,
 };
-use suil_base::data::YamlValue;
+use suil_base::data::{YamlValue, expression::ExpressionCompiler};
 
 /// The content of `data/`, `modules/` and the cached probes. Each file is read once.
 #[derive(Debug)]
@@ -75,6 +75,7 @@ pub struct Workspace {
     groups: Vec<Arc<str>>,
     schemas: Option<SchemaDefaultsSource>,
     defaults: OnceLock<Arc<dyn SchemaDefaults>>,
+    expressions: OnceLock<Box<dyn ExpressionCompiler>>,
 }
 
 /// Searches `start` and its parents for a workspace.
@@ -158,6 +159,7 @@ impl Workspace {
             groups,
             schemas: beside.and_then(|other| other.schemas),
             defaults: OnceLock::new(),
+            expressions: OnceLock::new(),
             layer_systems: OnceLock::new(),
             os_layers: OnceLock::new(),
             variable_names: OnceLock::new(),
@@ -201,6 +203,13 @@ impl Workspace {
     pub(super) fn schema_defaults(&self) -> Option<&dyn SchemaDefaults> {
         let schemas = self.schemas?;
         Some(&**self.defaults.get_or_init(|| schemas(&self.library)))
+    }
+
+    pub(super) fn expression_compiler(&self) -> Option<&dyn ExpressionCompiler> {
+        let schemas = self.schema_defaults()?;
+        Some(
+            &**self.expressions.get_or_init(|| schemas.open_expressions(Arc::new(ModuleDir::of_workspace(&self.tree)))),
+        )
     }
 
     /// The keys of node files that the hierarchy names, such as `site`.

@@ -31,6 +31,11 @@ impl ModuleDir {
         ModuleDir { folder: format!("modules/{name}"), name, origin, tree: Some(tree.clone()), workspace: None }
     }
 
+    /// The top of a workspace, for the code in its `lib/`.
+    pub fn of_workspace(tree: &Arc<dyn FileTree>) -> ModuleDir {
+        ModuleDir { folder: String::new(), ..ModuleDir::new_own(String::new(), ModuleOrigin::Workspace, tree) }
+    }
+
     /// The folder that has the file at `rel`.
     pub fn choose_folder(&self, rel: &str) -> Cow<'_, ModuleDir> {
         let is_in_workspace = match rel.split('/').next() {

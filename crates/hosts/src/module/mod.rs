@@ -42,7 +42,7 @@ pub use declared_fact::DeclaredFact;
 pub use derived_texts::DerivedTexts;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};
-pub use interpreter::{ANSIBLE_FILTERS, ANSIBLE_TESTS, QueuedOperation, list_called_functions};
+pub use interpreter::{ANSIBLE_FILTERS, ANSIBLE_TESTS, QueuedOperation, WorkspaceExpressions, list_called_functions};
 pub use kind_description::{AttributeGroup, KindDescription, ListedAttribute};
 pub use module_config::{ModuleConfig, ModuleConfigHeader, RevealedConfig, RevealedSecret, SecretRevealer};
 pub use module_facts::RESOURCE_FACTS;

@@ -69,8 +69,10 @@ pub(super) fn translate_ansible_word(word: &str) -> Option<&'static str> {
         "notify" | "restart" => "name this resource in `restart_on` of the service, or in `triggered_by` of a command",
         "regexp" => "did you mean `match`?",
         "template" | "copy" | "src" => "a `file` takes `template: NAME`, `source: NAME` or `content: TEXT`",
-        "loop" | "with_items" => "the data has no loops: write one entry for each item",
-        "when" => "the data has no conditions: move the entry to the file of the role, node or system that needs it",
+        "loop" | "with_items" => "write a loop as one entry: `tools: !CODE '[package(name) for name in vars.tools]'`",
+        "when" => {
+            "write a condition as one entry: `editor: !CODE 'package(\"vim\") if suil.family == \"debian\" else None'`"
+        }
         _ => return None,
     })
 }

@@ -167,8 +167,11 @@ mod tests {
 
     #[test]
     fn a_module_waits_for_the_whole_module_of_its_package() {
-        let modules: &[&[&str]] =
-            &[&["file /a", "database_user kim", "file /b"], &["file /c"], &["package postgresql", "file /d"]];
+        let modules: &[&[&str]] = &[
+            &["file /a", "database_user kim {server: postgresql}", "file /b"],
+            &["file /c"],
+            &["package postgresql", "file /d"],
+        ];
         assert_eq!(order(modules), "file /a, file /c, package postgresql, file /d, database_user kim, file /b");
         assert_eq!(order(&[&["file /etc/tool/a", "package tool"]]), "package tool, file /etc/tool/a");
     }
@@ -176,7 +179,7 @@ mod tests {
     #[test]
     fn an_order_that_may_be_on_purpose_stays() {
         for written in [
-            &["file /a/f", "directory /a {owner: root, recursive: true}"][..],
+            &["file /srv/a/f", "directory /srv/a {owner: root, recursive: true}"][..],
             &["file /a/f", "directory /a {needs: [file /a/f]}"],
             &["directory /etc/tool", "file /etc/tool/a", "package tool"],
             &["file /a/f {ensure: absent}", "directory /a"],

@@ -8,7 +8,7 @@ use crate::resource::Resource;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{CollectMap, Problem, Result, secret_digest::HIDDEN_SECRET};
-use suil_base::data::{YamlKind, YamlValue, secret::NO_KEY};
+use suil_base::data::{YamlKind, YamlValue, expression::ExpressionCompiler, secret::NO_KEY};
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder};
 
 /// The modules of a run. Each is compiled once for all nodes.
@@ -175,6 +175,10 @@ impl SchemaDefaults for ModuleSet {
 
     fn may_be_code(&self, module: &str, path: &[&str]) -> bool {
         self.get(module).is_some_and(|module| module.may_be_code(path))
+    }
+
+    fn open_expressions(&self, workspace: Arc<dyn ModuleFiles>) -> Box<dyn ExpressionCompiler> {
+        Box::new(crate::module::WorkspaceExpressions::new(workspace))
     }
 
     fn has_layers(&self, module: &str) -> bool {

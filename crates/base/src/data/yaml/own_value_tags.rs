@@ -1,4 +1,4 @@
-//! `!VALUE`, `!TEXT` and `!FILE`: the tags that read no other node. Their form is checked when the file is loaded.
+//! `!VALUE`, `!TEXT`, `!FILE` and `!CODE`: the tags that read no other node. Their form is checked when the file is loaded.
 
 use super::super::yaml_value::{LookupQuery, LookupSource};
 use super::super::{TaggedValue, YamlValue};
@@ -40,6 +40,8 @@ pub(super) fn parse_tag(
             Err(refuse("is not valid", "a dotted path in braces, such as `{vars.root}`", &format!("`{wrong}`"))
                 .help("write `{{` and `}}` for the braces themselves"))
         }
+        (LookupSource::Code, _) if text.is_empty() => Err(refuse("has no expression", "a text", &found)
+            .help("put the expression in single quotes, or write `!CODE |` and begin it on the next line")),
         (LookupSource::File, _) if !is_visible_path(text) => {
             Err(refuse("names no file of the workspace", "a path such as `keys/deploy.pub`", &found)
                 .note("the path starts at the workspace, and no part of it begins with a dot"))

@@ -36,6 +36,9 @@ pub fn find_markers(entry: &NodeEntry, path: &[&str]) -> Vec<(Arc<LookupQuery>, 
 
 fn collect_markers(value: &YamlValue, markers: &mut Vec<(Arc<LookupQuery>, Place)>) {
     match &value.kind {
+        YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => {
+            merge.parts.iter().for_each(|part| collect_markers(part, markers));
+        }
         YamlKind::Lookup(lookup) => markers.push((lookup.clone(), value.place)),
         YamlKind::List(list) => list.iter().for_each(|item| collect_markers(item, markers)),
         YamlKind::Map(map) => map.values().for_each(|slot| collect_markers(&slot.value, markers)),

@@ -119,6 +119,9 @@ impl<'a> DataSearch<'a> {
                     self.check_value(&entry.value, ValuePosition { keys, is_list_item: false, read_for: None });
                 }
             }
+            YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => {
+                merge.parts.iter().for_each(|part| self.check_value(part, position));
+            }
             YamlKind::Lookup(lookup) if lookup.from == LookupSource::OwnValue => {
                 self.follow_path(&lookup.field, find_purpose(""), position.keys);
             }
@@ -263,7 +266,9 @@ impl<'a> DataSearch<'a> {
         let explain = |name: &str| {
             let problem = Problem::new(format!("`{{{{ {name} }}}}` is not replaced in data, only in templates"));
             if name.split('.').next() == Some("item") && !text.contains("item in ") {
-                return Some(problem.help("the data has no loops: write one entry for each item"));
+                return Some(
+                    problem.help("write a loop as one entry: `tools: !CODE '[package(item) for item in vars.tools]'`"),
+                );
             }
 
             let meant = variables?.keys().find(|variable| is_misspelling(name, variable))?;

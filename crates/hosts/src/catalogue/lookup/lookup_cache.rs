@@ -42,6 +42,7 @@ pub struct LookupCache {
     pub(super) facts: HashMap<(u32, String), Option<Arc<ModuleFacts>>>,
     /// The files of `!FILE`, by path.
     pub(super) files: HashMap<String, YamlValue>,
+    pub(super) computed: super::computed_value::ComputedValues,
     /// The node that runs each job.
     pub(super) job_nodes: HashMap<JobKey, String>,
     pub problems: Problems,

@@ -16,7 +16,7 @@ use suil_base::core::{
 use suil_base::data::{Ciphertext, LookupQuery, Plaintext, YamlKind, YamlValue, yaml_value::StoredSecret};
 
 /// The names under `suil` that need no probe.
-const WRITTEN_NAMES: [&str; 3] = ["node", "role", "roles"];
+pub(super) const WRITTEN_NAMES: [&str; 3] = ["node", "role", "roles"];
 
 /// The parts of a node whose entry is being built.
 #[derive(Clone, Copy)]
@@ -119,6 +119,13 @@ impl<'a> NodeValues<'a> {
             false if module == VARS_KEY && self.workspace.may_lack_variable(rest, place) => FoundValue::Empty,
             false => FoundValue::NoKey,
         }
+    }
+
+    /// True if the layers have a mapping at this path. Its values are not resolved.
+    pub(super) fn has_mapping(&mut self, path: &str, place: Place) -> bool {
+        let (module, rest) = path.split_once('.').unwrap_or((path, ""));
+        let written = self.read_section(module, rest, place).flatten();
+        written.and_then(|data| self.find(&data, rest)).is_some_and(|value| value.map().is_some())
     }
 
     fn has_module(&self, module: &str) -> bool {

@@ -15,7 +15,7 @@ const MOST_VALUES: usize = 100_000;
 /// A text counts as one further value for each of these bytes.
 const BYTES_OF_A_VALUE: usize = 1024;
 
-/// The answer to a `!VALUE`, a `!TEXT` or a `!FILE`.
+/// The answer to a `!VALUE`, a `!TEXT`, a `!FILE` or a `!CODE`.
 #[derive(Clone, Debug, Default)]
 pub struct OwnValue {
     /// `None` if the module knows the key, and the node has no value for it.
@@ -24,6 +24,10 @@ pub struct OwnValue {
     pub is_unknown: bool,
     /// As [`NodeValues::has_read_foreign_value`].
     pub is_foreign: bool,
+    /// True if a `!CODE` has read such a value, and a shell would not take it as one plain word.
+    pub has_foreign_syntax: bool,
+    /// True if the value is a mapping of entries, which replace the key of a `!CODE` in `resources`.
+    pub gives_resources: bool,
     /// The number of values in it. A lookup of other nodes counts as one.
     pub size: usize,
     /// The place where the value of a `!VALUE` was written.
@@ -36,6 +40,13 @@ impl NodeValues<'_> {
     /// Resolves the markers in a value, and all markers that they depend on.
     pub fn resolve_all(&mut self, value: &YamlValue) {
         match &value.kind {
+            YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => {
+                merge.parts.iter().for_each(|part| self.resolve_all(part));
+                if self.problems.is_empty() {
+                    self.problems
+                        .extend(self.lookups.merge_parts(merge, self.node_file.number).err().into_iter().flatten());
+                }
+            }
             YamlKind::Lookup(lookup) if lookup.reads_other_nodes() => self.resolve_lookup(lookup, value.place),
             YamlKind::Lookup(lookup) => self.resolve_own_value(lookup, value.place),
             YamlKind::List(list) => {
@@ -53,6 +64,10 @@ impl NodeValues<'_> {
     fn check_lost_keys(&mut self, item: &YamlValue) {
         for (key, YamlEntry { value, .. }) in item.map().into_iter().flatten() {
             let YamlKind::Lookup(lookup) = &value.kind else { continue };
+            // There, `None` is a condition that the user has written.
+            if lookup.from == LookupSource::Code {
+                continue;
+            }
             let Some((_, own)) = self.lookups.own.get(&to_address(lookup)) else { continue };
             if own.value.is_some() || own.is_unknown || &**key == super::SOURCE_KEY || !self.problems.is_empty() {
                 continue;
@@ -97,6 +112,7 @@ impl NodeValues<'_> {
         let own = match lookup.from {
             LookupSource::Text => self.join_text(&lookup.field, place, TextUse::Data),
             LookupSource::File => self.read_file(&lookup.field, place),
+            LookupSource::Code => self.compute(lookup, place),
             _ => self.read_value(lookup, place),
         };
         let is_foreign = std::mem::replace(&mut self.has_read_foreign_value, was_foreign);
@@ -130,7 +146,7 @@ impl NodeValues<'_> {
     }
 
     /// The numbers of written values, and of those that the node's own markers add.
-    fn count_values(&self, value: &YamlValue) -> (usize, usize) {
+    pub(super) fn count_values(&self, value: &YamlValue) -> (usize, usize) {
         let add = |(written, added), item: &YamlValue| {
             let (more_written, more_added) = self.count_values(item);
             (written + more_written, added + more_added)
@@ -138,6 +154,7 @@ impl NodeValues<'_> {
         match &value.kind {
             YamlKind::List(list) => list.iter().fold((1, 0), add),
             YamlKind::Map(map) => map.values().map(|entry| &entry.value).fold((1, 0), add),
+            YamlKind::Lookup(lookup) if let Some(merge) = &lookup.merge => merge.parts.iter().fold((0, 0), add),
             YamlKind::Lookup(lookup) => (1, self.lookups.own.get(&to_address(lookup)).map_or(0, |(_, own)| own.size)),
             YamlKind::Scalar(scalar) => (1 + scalar.text.len() / BYTES_OF_A_VALUE, 0),
             YamlKind::Secret(_) => (1, 0),

@@ -41,7 +41,14 @@ impl NodeValues<'_> {
 
     /// The same for `build` and `migrate` in the data of `apps`.
     pub(super) fn protect_release_commands(&mut self, apps: &YamlValue) {
-        for item in apps.get("items").and_then(YamlValue::list).into_iter().flatten() {
+        let mut lists = Vec::from_iter(apps.get("items"));
+        let mut items = Vec::new();
+        while let Some(list) = lists.pop() {
+            lists.extend(list.as_code().into_iter().flat_map(|code| code.list_merged_parts()));
+            items.extend(list.list().into_iter().flatten());
+        }
+
+        for item in items {
             for step in RELEASE_STEPS {
                 let Some(command @ YamlValue { kind: YamlKind::Lookup(_), .. }) = item.get(step) else { continue };
                 let path = ["items", "0", step];
@@ -58,6 +65,9 @@ impl NodeValues<'_> {
         match &value.kind {
             YamlKind::Map(map) => {
                 map.iter().for_each(|(key, entry)| self.protect_commands(&entry.value, &[path, &[key]].concat()))
+            }
+            YamlKind::Lookup(lookup) if lookup.from == LookupSource::Code => {
+                lookup.list_merged_parts().iter().for_each(|part| self.protect_commands(part, path));
             }
             YamlKind::Lookup(lookup) if lookup.from == LookupSource::Text => {
                 let quoted = self.join_text(&lookup.field, value.place, TextUse::Code);
@@ -121,7 +131,7 @@ impl NodeValues<'_> {
 }
 
 /// False inside quotes, since another program often runs their content, and after syntax that has its own rules for quotes.
-fn can_quote_after(parts: &[TextPart]) -> bool {
+pub(super) fn can_quote_after(parts: &[TextPart]) -> bool {
     let texts =
         parts.iter().filter_map(|part| if let TextPart::Plain(text) = part { Some(text.as_str()) } else { None });
     let code: String = texts.collect();

@@ -3,7 +3,7 @@
 use super::builtin::StarlarkBuiltin;
 use super::guarded_source::{OPERATORS, add_size_guards};
 use super::limit::{catch_panic, set_limits};
-use super::starlark_error::{StarlarkSources, from_starlark_error, to_starlark_error};
+use super::starlark_error::{StarlarkSources, from_starlark_error, name_code, to_starlark_error};
 use super::{deploy, pure_functions, quote_functions, resource_value, size_guard, sized_range, starlark_json, tree};
 use crate::edition_line;
 use crate::module::schema::schema_functions;
@@ -13,7 +13,7 @@ use starlark::syntax::{AstModule, Dialect};
 use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::path::Path;
-use std::sync::{Arc, OnceLock};
+use std::sync::{Arc, LazyLock};
 use suil_base::core::source_text::{decode_source_text, normalize_source_text};
 use suil_base::core::{Problem, Problems};
 use suil_base::template::{LoadScope, ModuleFiles, ModuleFinder, check_relative_path};
@@ -37,42 +37,51 @@ impl ModuleProgram {
     }
 }
 
-/// The global names of every module, besides those of the language.
-fn build_globals() -> &'static Globals {
-    static GLOBALS: OnceLock<Globals> = OnceLock::new();
-    GLOBALS.get_or_init(|| {
-        let mut builder = GlobalsBuilder::extended_by(&[
-            LibraryExtension::StructType,
-            LibraryExtension::SetType,
-            LibraryExtension::Map,
-            LibraryExtension::Filter,
-            LibraryExtension::Partial,
-        ]);
-        for kind in crate::resource::KINDS {
-            builder.set(kind, StarlarkBuiltin { name: kind, body: resource_value::declare_resource });
-        }
-        builder.set("tree", StarlarkBuiltin { name: "tree", body: tree::declare_tree });
-        builder.set(
-            "source_release",
-            StarlarkBuiltin { name: "source_release", body: super::source_release::declare_source_release },
-        );
-        builder.set(
-            "resources_of_data",
-            StarlarkBuiltin { name: "resources_of_data", body: super::data_resources::declare_data_resources },
-        );
-        schema_functions::add_schema_functions(&mut builder);
-        pure_functions::add_pure_functions(&mut builder);
-        super::ansible_functions::add_ansible_functions(&mut builder);
-        super::todo_calls::add_todo_function(&mut builder);
-        quote_functions::add_quote_functions(&mut builder);
-        deploy::add_deploy_functions(&mut builder);
-        super::fact_functions::add_fact_functions(&mut builder);
-        starlark_json::add_json_functions(&mut builder);
-        size_guard::add_size_guard_functions(&mut builder);
-        sized_range::add_range_functions(&mut builder);
-        builder.build()
-    })
+/// What differs between the code of modules and the code in the data.
+pub(super) struct StarlarkLanguage {
+    pub globals: Globals,
+    /// The operators that become calls of functions, in addition to [`OPERATORS`].
+    pub further_operators: &'static [(&'static str, &'static str)],
 }
+
+/// The global names that all code has.
+pub(super) fn build_base_globals() -> GlobalsBuilder {
+    let mut builder = GlobalsBuilder::extended_by(&[
+        LibraryExtension::StructType,
+        LibraryExtension::SetType,
+        LibraryExtension::Map,
+        LibraryExtension::Filter,
+        LibraryExtension::Partial,
+    ]);
+    quote_functions::add_quote_functions(&mut builder);
+    starlark_json::add_json_functions(&mut builder);
+    size_guard::add_size_guard_functions(&mut builder);
+    sized_range::add_range_functions(&mut builder);
+    builder
+}
+
+static MODULE_LANGUAGE: LazyLock<StarlarkLanguage> = LazyLock::new(|| {
+    let mut builder = build_base_globals();
+    for kind in crate::resource::KINDS {
+        builder.set(kind, StarlarkBuiltin { name: kind, body: resource_value::declare_resource });
+    }
+    builder.set("tree", StarlarkBuiltin { name: "tree", body: tree::declare_tree });
+    builder.set(
+        "source_release",
+        StarlarkBuiltin { name: "source_release", body: super::source_release::declare_source_release },
+    );
+    builder.set(
+        "resources_of_data",
+        StarlarkBuiltin { name: "resources_of_data", body: super::data_resources::declare_data_resources },
+    );
+    schema_functions::add_schema_functions(&mut builder);
+    pure_functions::add_pure_functions(&mut builder);
+    super::ansible_functions::add_ansible_functions(&mut builder);
+    super::todo_calls::add_todo_function(&mut builder);
+    deploy::add_deploy_functions(&mut builder);
+    super::fact_functions::add_fact_functions(&mut builder);
+    StarlarkLanguage { globals: builder.build(), further_operators: &[] }
+});
 
 pub(super) fn build_dialect() -> Dialect {
     Dialect {
@@ -96,27 +105,47 @@ pub fn compile_program(
     sources: &Arc<StarlarkSources>,
     path: &str,
 ) -> Result<ModuleProgram, Problems> {
+    compile_file(name, files, others, sources, path, &MODULE_LANGUAGE)
+}
+
+pub(super) fn compile_file(
+    name: &str,
+    files: &Arc<dyn ModuleFiles>,
+    others: Option<&ModuleFinder>,
+    sources: &Arc<StarlarkSources>,
+    path: &str,
+    language: &StarlarkLanguage,
+) -> Result<ModuleProgram, Problems> {
     let load = || {
         let loader = StarlarkLoader {
             name,
+            language,
             others,
             sources,
             done: RefCell::default(),
             open: RefCell::default(),
             here: RefCell::new(vec![Arc::clone(files)]),
         };
-        catch_panic(name, || loader.load_file(files, path))?
+        loader.load_file(files, path)
     };
-    let failed = || Problem::new(format!("module `{name}`: cannot start a thread to compile it"));
-    let frozen = std::thread::scope(|scope| {
-        let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, load);
+    Ok(ModuleProgram { frozen: run_on_large_stack(name, load)?, sources: Arc::clone(sources) })
+}
+
+/// Runs work that parses code of the module `name`.
+pub(super) fn run_on_large_stack<T: Send>(
+    name: &str,
+    work: impl FnOnce() -> Result<T, Problems> + Send,
+) -> Result<T, Problems> {
+    let failed = || Problem::new(format!("{}: cannot start a thread to compile it", name_code(name)));
+    std::thread::scope(|scope| {
+        let thread = std::thread::Builder::new().stack_size(STACK).spawn_scoped(scope, || catch_panic(name, work)?);
         thread.map_err(|_| Problems::from(failed()))?.join().map_err(|_| Problems::from(failed()))?
-    })?;
-    Ok(ModuleProgram { frozen, sources: Arc::clone(sources) })
+    })
 }
 
 struct StarlarkLoader<'a> {
     name: &'a str,
+    language: &'a StarlarkLanguage,
     others: Option<&'a ModuleFinder>,
     sources: &'a Arc<StarlarkSources>,
     done: RefCell<BTreeMap<String, FrozenModule>>,
@@ -130,7 +159,7 @@ impl StarlarkLoader<'_> {
     fn load_file(&self, files: &Arc<dyn ModuleFiles>, path: &str) -> Result<FrozenModule, Problems> {
         let shown = files.display_path(path).display().to_string();
         let Some(bytes) = files.read(path)? else {
-            return Err(Problem::new(format!("module `{}`: file `{shown}` does not exist", self.name))
+            return Err(Problem::new(format!("{}: file `{shown}` does not exist", name_code(self.name)))
                 .expected("expected a file of this module, `@stock//lib/<file>.star` or `@modules//…`")
                 .into());
         };
@@ -145,7 +174,8 @@ impl StarlarkLoader<'_> {
         let (guarded, added) = add_size_guards(&written, text);
         self.sources.add_columns(&shown, added);
         let mut ast = AstModule::parse(&shown, guarded, &dialect).map_err(failed)?;
-        ast.replace_binary_operators(&OPERATORS.map(|(from, to)| (from.to_owned(), to.to_owned())).into());
+        let operators = OPERATORS.iter().chain(self.language.further_operators);
+        ast.replace_binary_operators(&operators.map(|(from, to)| ((*from).to_owned(), (*to).to_owned())).collect());
         self.open.borrow_mut().push(shown.clone());
         self.here.borrow_mut().push(Arc::clone(files));
         let result = Module::with_temp_heap(|module| {
@@ -154,11 +184,11 @@ impl StarlarkLoader<'_> {
                 set_limits(&mut eval);
                 eval.extra = Some(&**self.sources);
                 eval.set_loader(self);
-                eval.eval_module(ast, build_globals()).map_err(failed)?;
+                eval.eval_module(ast, &self.language.globals).map_err(failed)?;
             }
             module
                 .freeze()
-                .map_err(|e| Problems::from(Problem::new(format!("module `{}`: `{shown}`: {e:?}", self.name))))
+                .map_err(|e| Problems::from(Problem::new(format!("{}: `{shown}`: {e:?}", name_code(self.name)))))
         });
         self.here.borrow_mut().pop();
         self.open.borrow_mut().pop();
@@ -179,7 +209,7 @@ impl StarlarkLoader<'_> {
 
     fn resolve_load(&self, key: &str) -> Result<(Arc<dyn ModuleFiles>, String), Problem> {
         let wrong = |text: String| {
-            Problem::new(format!("module `{}`: {text}", self.name))
+            Problem::new(format!("{}: {text}", name_code(self.name)))
                 .expected("expected a file of this module (`lib.star`), `@stock//lib/<file>.star` or `@modules//…`")
         };
         if let Some((scope, rest)) = LoadScope::split(key) {
@@ -211,7 +241,7 @@ impl FileLoader for StarlarkLoader<'_> {
         }
         if self.open.borrow().contains(&shown) {
             let chain = self.open.borrow().join("` loads `");
-            let text = format!("module `{}`: its files load each other: `{chain}` loads `{shown}`", self.name);
+            let text = format!("{}: its files load each other: `{chain}` loads `{shown}`", name_code(self.name));
             return Err(to_starlark_error(Problem::new(text)));
         }
         let frozen = self.load_file(&files, &path).map_err(to_starlark_error)?;

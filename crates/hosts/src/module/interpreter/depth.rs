@@ -3,7 +3,7 @@
 //! The interpreter parses nested code by recursion and has no limit of its own, so the depth is estimated beforehand
 //! from brackets, operators and indentation. The estimate is never below the real depth.
 
-use super::starlark_error::StarlarkSources;
+use super::starlark_error::{StarlarkSources, name_code};
 use suil_base::core::{Place, Problem};
 
 /// Real code has less than a tenth of this depth.
@@ -17,7 +17,7 @@ const WORDS: [&str; 9] = ["not", "and", "or", "if", "else", "for", "in", "lambda
 /// Checks the text of a file.
 pub fn check_nesting(module: &str, shown: &str, text: &str, sources: &StarlarkSources) -> Result<(), Problem> {
     let at = |line: usize, what: &str| {
-        Problem::new(format!("module `{module}`: {what}")).at(Place {
+        Problem::new(format!("{}: {what}", name_code(module))).at(Place {
             file: sources.add(shown, text),
             line: line as u32,
             column: 1,

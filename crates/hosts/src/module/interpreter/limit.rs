@@ -1,5 +1,6 @@
 //! Limits for module code, and the function that catches panics of the interpreter.
 
+use super::starlark_error::name_code;
 use starlark::codemap::FileSpanRef;
 use starlark::eval::{BeforeStmtFunc, BeforeStmtFuncDyn, Evaluator};
 use starlark::values::Heap;
@@ -121,7 +122,7 @@ pub fn catch_panic<T>(module: &str, f: impl FnOnce() -> T) -> Result<T, Problem>
     let result = panic::catch_unwind(AssertUnwindSafe(f));
     INSIDE.set(outer);
     result.map_err(|_| {
-        Problem::new(format!("module `{module}`: its code created a value that is too large"))
+        Problem::new(format!("{}: its code created a value that is too large", name_code(module)))
             .help("look for a list or a string that doubles in a loop")
     })
 }

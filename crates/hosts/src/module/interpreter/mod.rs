@@ -15,6 +15,7 @@ mod deploy;
 mod depth;
 mod dropped_resources;
 mod evaluation_trace;
+mod expression;
 mod fact_functions;
 mod guarded_source;
 mod imported_variables;
@@ -53,6 +54,7 @@ pub(super) use value_conversion::to_plain_value;
 pub use ansible_functions::{ANSIBLE_FILTERS, ANSIBLE_TESTS};
 pub use called_functions::list_called_functions;
 pub use deploy::QueuedOperation;
+pub use expression::WorkspaceExpressions;
 
 #[cfg(test)]
 mod tests;

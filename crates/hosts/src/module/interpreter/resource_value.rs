@@ -159,7 +159,7 @@ fn take_plain_password(args: &mut StarlarkArguments) -> Result<Option<String>, P
 }
 
 /// The names: one text, several texts, or a list of texts. The second value is true if the result is a list.
-fn take_names(args: &mut StarlarkArguments) -> Result<(Vec<String>, bool), Problem> {
+pub(super) fn take_names(args: &mut StarlarkArguments) -> Result<(Vec<String>, bool), Problem> {
     let mut values = std::mem::take(&mut args.positional);
     if values.is_empty() {
         values.extend(args.take("name"));

@@ -85,6 +85,14 @@ impl StarlarkSources {
     }
 }
 
+/// The name of an expression in the data, where the code of a module has the name of that module.
+pub const EXPRESSION_TAG: &str = "!CODE";
+
+/// How a message begins that is about this code.
+pub fn name_code(module: &str) -> String {
+    if module == EXPRESSION_TAG { format!("`{module}`") } else { format!("module `{module}`") }
+}
+
 /// Problems inside an interpreter error.
 #[derive(Debug)]
 pub struct StarlarkProblems(pub Problems);
@@ -203,7 +211,7 @@ fn translate_error(module: &str, text: &str) -> Problem {
         what = "its code uses too much memory".to_owned();
         help = Some("look for a list, a string or a number that is larger than it needs to be".to_owned());
     }
-    let problem = Problem::new(format!("module `{module}`: {}", what.trim_end_matches('.')));
+    let problem = Problem::new(format!("{}: {}", name_code(module), what.trim_end_matches('.')));
     let problem = problem.about(ProblemSubject::read_foreign_message(what.trim_end_matches('.')));
     match help {
         Some(help) => problem.help(help),

@@ -37,17 +37,29 @@ pub fn to_starlark<'v>(plain: &PlainValue, heap: Heap<'v>) -> Value<'v> {
 /// # Errors
 /// Names the part that cannot be converted: a function, a number beyond 64 bits, a key that is not text.
 pub fn to_plain_value(value: Value) -> Result<PlainValue, String> {
-    let mut room = HEAP;
-    read_value(value, DEPTH, &mut room)
+    read_value(value, 0, &mut ValueRoom::default())
 }
 
-/// `room` is the remaining memory. A list that occurs several times is copied each time.
-fn read_value(value: Value, depth: usize, room: &mut usize) -> Result<PlainValue, String> {
-    let size = ITEM + value.unpack_str().map_or(0, str::len);
-    *room = room.checked_sub(size).ok_or("a value that takes too much memory")?;
-    if depth == 0 {
-        return Err(format!("a value nested deeper than {DEPTH} levels"));
+/// The memory that a conversion has used. A list that occurs several times is copied each time.
+#[derive(Default)]
+pub struct ValueRoom(usize);
+
+impl ValueRoom {
+    /// Counts a value without the values inside it. `depth` is the number of values around it.
+    pub fn take(&mut self, value: Value, depth: usize) -> Result<(), String> {
+        self.0 += ITEM + value.unpack_str().map_or(0, str::len);
+        if self.0 > HEAP {
+            return Err("a value that takes too much memory".to_owned());
+        }
+        if depth >= DEPTH {
+            return Err(format!("a value nested deeper than {DEPTH} levels"));
+        }
+        Ok(())
     }
+}
+
+fn read_value(value: Value, depth: usize, room: &mut ValueRoom) -> Result<PlainValue, String> {
+    room.take(value, depth)?;
     if value.is_none() {
         return Ok(PlainValue::Null);
     }
@@ -77,14 +89,14 @@ fn read_value(value: Value, depth: usize, room: &mut usize) -> Result<PlainValue
                 None if key.unpack_i32().is_some() => key.to_str(),
                 None => return Err(format!("a mapping whose key {} is not a string", key.to_repr())),
             };
-            out.set(key, read_value(item, depth - 1, room)?);
+            out.set(key, read_value(item, depth + 1, room)?);
         }
         return Ok(out);
     }
     if let Some(fields) = StructRef::from_value(value) {
         let mut out = PlainValue::map();
         for (key, item) in fields.iter() {
-            out.set(key.as_str(), read_value(item, depth - 1, room)?);
+            out.set(key.as_str(), read_value(item, depth + 1, room)?);
         }
         return Ok(out);
     }
@@ -114,17 +126,17 @@ pub fn type_name(value: Value) -> String {
 fn read_items<'v>(
     values: impl Iterator<Item = Value<'v>>,
     depth: usize,
-    room: &mut usize,
+    room: &mut ValueRoom,
 ) -> Result<PlainValue, String> {
     let mut out = Vec::new();
     for value in values {
         match ListRef::from_value(value) {
             Some(inner) if inner.iter().next().is_some_and(|v| v.downcast_ref::<ResourceValue>().is_some()) => {
                 for item in inner.iter() {
-                    out.push(read_value(item, depth - 1, room)?);
+                    out.push(read_value(item, depth + 1, room)?);
                 }
             }
-            _ => out.push(read_value(value, depth - 1, room)?),
+            _ => out.push(read_value(value, depth + 1, room)?),
         }
     }
     Ok(PlainValue::from(out))

@@ -72,7 +72,7 @@ impl PackageAttributes {
         if let Err(problem) = check_name(from, from.name) {
             let mut names = from.name.split([' ', ',']).filter(|name| !name.is_empty());
             let is_list = names.all(|name| check_name(from, name).is_ok());
-            let help = "write one entry for each package; suil still installs them together";
+            let help = "write one entry for each package, or `tools: !CODE package(\"git\", \"curl\")`; suil installs them together";
             return Err(if is_list { problem.help(help) } else { problem });
         }
 

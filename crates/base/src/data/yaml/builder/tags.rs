@@ -13,7 +13,7 @@ use std::sync::Arc;
 pub enum ParsedTag {
     Strategy(MergeTag),
     Lookup(Place),
-    /// `!VALUE`, `!TEXT` or `!FILE`
+    /// `!VALUE`, `!TEXT`, `!FILE` or `!CODE`
     OwnValue(LookupSource, Place),
     /// `!SECRET_FROM`
     StoredSecret(Place),
@@ -39,7 +39,7 @@ pub enum CoreTag {
     Map,
 }
 
-const KNOWN: [&str; 10] = [
+const KNOWN: [&str; 11] = [
     "!replace",
     "!append",
     "!merge",
@@ -48,6 +48,7 @@ const KNOWN: [&str; 10] = [
     "!VALUE",
     "!TEXT",
     "!FILE",
+    "!CODE",
     "!ENC[…]",
     stored_secret_tag::TAG,
 ];
@@ -67,7 +68,7 @@ impl YamlBuilder<'_> {
         if written == stored_secret_tag::TAG {
             return Some(ParsedTag::StoredSecret(place));
         }
-        let own = [LookupSource::OwnValue, LookupSource::Text, LookupSource::File];
+        let own = [LookupSource::OwnValue, LookupSource::Text, LookupSource::File, LookupSource::Code];
         if let Some(source) = own.into_iter().find(|source| source.tag() == written) {
             return Some(ParsedTag::OwnValue(source, place));
         }

@@ -332,7 +332,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             self.problems.last_mut()?.help = Some("a key needs a space after its colon".to_owned());
         }
         if matches!(field.kind, SchemaType::Text) && value.list().is_some() {
-            let help = "write one entry for each item, or loop over the list in a `template`. A lookup gives a list unless it has `one: yes`";
+            let help = "join the items, as in `!CODE '\", \".join(vars.names)'`, or loop over the list in a `template`. A lookup gives a list unless it has `one: yes`";
             self.problems.last_mut()?.help = Some(help.to_owned());
         }
         None

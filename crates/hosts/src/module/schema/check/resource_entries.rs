@@ -41,11 +41,13 @@ impl SchemaValidator<'_, '_> {
 
         let (kind, name) = split_key(key);
         let problem = match kinds.get(kind) {
+            // Until its facts are read, a `!CODE` may give any resources, and its key may be only a label.
+            _ if entry.value.as_code().is_some() && !self.lenient => return None,
             Some(rule) if !name.is_empty() => {
                 return self.with_step(ConfigPathStep::Key(key.to_owned()), |check| check.value(rule, &entry.value));
             }
             Some(_) => Problem::new(format!("the resource `{kind}` has no name"))
-                .help(format!("write one entry for each {kind}, with its name before the colon: `{kind} NAME:`")),
+                .help(format!("write the name before the colon, as in `{kind} NAME:`, or loop: `{kind}s: !CODE '[{kind}(name) for name in vars.names]'`")),
             None => {
                 let help = match find_nearest(kind, kinds.keys().map(String::as_str)) {
                     _ if key == VARS_KEY => format!("`vars` is a top-level key, beside `{}`", self.module),
