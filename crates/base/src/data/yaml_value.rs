@@ -120,7 +120,7 @@ pub struct LookupQuery {
     pub required: bool,
     /// The result is the value itself instead of a list.
     pub one: bool,
-    /// Set if the marker stands for a `!CODE` together with the value of another layer.
+    /// Set if the marker combines a `!CODE` with the value of another layer.
     pub merge: Option<Box<DeferredMerge>>,
 }
 

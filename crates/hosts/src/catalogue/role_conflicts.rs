@@ -24,7 +24,7 @@ struct RoleValue {
     key_place: Place,
 }
 
-/// `layers` are those of the node's roles, lowest first, each with its role.
+/// `layers` has each role of the node with its layer, lowest first.
 pub fn find_role_conflicts(workspace: &Workspace, layers: &[(&str, Arc<YamlLayer>)]) -> Vec<RoleConflict> {
     if layers.iter().all(|(role, _)| layers.first().is_some_and(|(first, _)| first == role)) {
         return Vec::new();

@@ -85,7 +85,7 @@ impl ResourceTurns {
         let mut other_modules = run_order.to_vec();
         other_modules.remove(usual_turn);
 
-        // Where its list allows it, the resources of a layer follow those of the layers below it.
+        // Where its list allows it, the resources of a layer run after the resources of lower layers.
         let find_list = |layer: Option<u32>| listed.lists.iter().find(|list| list.layer == layer);
         let mut latest_turn = usual_turn;
         let mut turns = Vec::with_capacity(layers.len() + 1);

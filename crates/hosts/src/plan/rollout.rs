@@ -333,7 +333,7 @@ impl<'a> BatchSplitter<'a> {
         BatchSplitter { groups, rules, role_totals }
     }
 
-    /// `sizes` are those of the command line. The nodes that take no room join the last batch.
+    /// `sizes` come from the command line. The nodes that take no room join the last batch.
     fn split(
         &self,
         level: &BTreeSet<&NodeRoles>,

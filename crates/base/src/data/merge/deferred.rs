@@ -21,7 +21,7 @@ impl PartialEq for DeferredMerge {
     }
 }
 
-/// Returns the marker that stands for both values. `None` if they can be merged at once.
+/// Returns one marker that contains both values. `None` if they can be merged at once.
 pub(super) fn defer_merge(lower: &YamlValue, upper: &TaggedValue) -> Option<YamlValue> {
     let upper_code = upper.plain().and_then(YamlValue::as_code);
     let code = upper_code.or(lower.as_code())?;

@@ -97,7 +97,7 @@ fn build_query(grant: &Grant) -> String {
     fill_query(QUERY, &values)
 }
 
-/// Returns the privileges that `rights` stands for, as SQL rows such as `('r', 'SELECT')`.
+/// Returns the privileges that `rights` includes, as SQL rows such as `('r', 'SELECT')`.
 fn format_privileges(attributes: &GrantAttributes) -> String {
     let privileges = attributes.list_rights().flat_map(|right| match right {
         Right::Connect => CONNECT.to_vec(),

@@ -84,7 +84,7 @@ pub fn is_left_stopped(resource: &dyn Resource, facts: &Facts) -> bool {
         && UnitState::read(facts, unit).is_ok_and(|found| found.is_loaded() && !found.is_up())
 }
 
-/// Builds the running and enabled service that a bare declaration stands for, if no other declaration says whether it runs.
+/// Builds the running and enabled service that a bare declaration means, if no other declaration says whether it runs.
 pub fn start_bare_service(bare: &dyn Resource) -> BuiltResource {
     let service =
         read_service(&ResourceAttributes::new(KIND.name, bare.name(), &build_bare_attributes(), bare.place()))?;

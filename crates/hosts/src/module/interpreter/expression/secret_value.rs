@@ -56,7 +56,7 @@ impl SecretTable {
         SecretValue { placeholder: format!("{START}{}{}{END}", self.trial.filler(), self.secrets.len() - 1) }
     }
 
-    /// Returns the secret that a text stands for, or `None` if the text has no placeholder.
+    /// Returns the text as a secret, with its placeholders replaced, or `None` if the text has no placeholder.
     pub fn restore(&self, text: &str) -> Result<Option<Arc<Ciphertext>>, Problem> {
         if self.secrets.is_empty() || !text.contains([START, END]) {
             return Ok(None);
