@@ -112,7 +112,7 @@ const TIME_UNITS: &[&str] = &[
 /// never.
 fn is_time_span(text: &str) -> bool {
     let text = text.trim();
-    let mut units = regex!("^[0-9.]+|[0-9][0-9.]*").split(text).map(str::trim);
+    let mut units = regex!(r"(^|\s)[0-9.]+|[0-9][0-9.]*").split(text).map(str::trim);
     let starts_with_number = text.starts_with(|c: char| c.is_ascii_digit() || c == '.');
     starts_with_number && units.all(|unit| unit.is_empty() || TIME_UNITS.contains(&unit))
 }
@@ -123,7 +123,9 @@ mod tests {
 
     #[test]
     fn a_time_span_that_systemd_would_ignore_is_refused() {
-        for good in ["1h", "90", "1h 30min", "1h30min", "2 h", "0", "1.5h", "5M", "3 weeks 2 days", "55s500ms"] {
+        for good in
+            ["1h", "90", "1h 30min", "1h30min", "2 h", "0", "1.5h", "5M", "3 weeks 2 days", "1h .5m", "55s500ms"]
+        {
             assert!(is_time_span(good), "{good}");
         }
         for bad in ["", "5x", "h", "1 hourly", "daily", "-5min", "1h,5m", "5 Min", "1h and"] {
