@@ -97,9 +97,10 @@ health_urls() {
     }
 }
 
-# health_asks TEXT: true unless only other subjects than those with this text are asked.
+# health_asks TEXT: true unless only other subjects than those with this text are asked. A subject in which suil has masked a
+# secret cannot be recognised here, so then all are asked.
 health_asks() {
-    case ${health_only:-$1} in *"$1"*) ;; *) return 1 ;; esac
+    case ${health_only:-$1} in *"$1"* | *‹*) ;; *) return 1 ;; esac
 }
 
 # health_probes NUMBER SCRIPT: each line that the script prints is a subject, a tab and its result. It runs beside the

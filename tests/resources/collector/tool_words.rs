@@ -254,3 +254,15 @@ fn a_module_that_is_built_into_the_kernel_is_there() {
         assert_eq!(run(&shell, &text), (true, "yes\nyes\nno\n".to_owned()), "{}", shell.name);
     }
 }
+
+/// A failure whose address is not asked again would be dropped from the verdict.
+#[test]
+fn a_repeated_health_check_asks_an_address_with_a_masked_secret() {
+    for shell in shells() {
+        for (repeated, is_asked) in [("http://a/‹secret 0123›/", true), ("http://a/token/", true), ("http://b/", false)]
+        {
+            let script = format!("health_only='{repeated}'\nhealth_asks http://a/token/");
+            assert_eq!(run(&shell, &script), (is_asked, String::new()), "{}: {repeated}", shell.name);
+        }
+    }
+}
