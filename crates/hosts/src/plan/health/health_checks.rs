@@ -152,9 +152,10 @@ impl HealthAnswers {
     }
 }
 
-pub fn find_host(url: &str) -> Option<&str> {
+/// The host of an address, or of the first address in the subject of a probe, as in `the files of http://shop/`.
+pub fn find_host(subject: &str) -> Option<&str> {
     // The rest may have characters that curl sends and no URI allows, as in `?ids[]=1`.
-    let origin = lazy_regex::regex_find!("^[^/]*//[^/?#]*", url)?;
+    let origin = lazy_regex::regex_find!("[A-Za-z][A-Za-z0-9+.-]*://[^/?# ]*", subject)?;
     Some(IriStr::new(origin).ok()?.authority_components()?.host())
 }
 
@@ -490,6 +491,19 @@ mod tests {
             ("", None),
         ] {
             assert_eq!(find_host(url), host, "{url}");
+        }
+    }
+
+    #[test]
+    fn the_subject_of_a_probe_has_the_host_of_its_address() {
+        for (subject, host) in [
+            ("the files of http://static/", Some("static")),
+            ("the certificate of https://shop:8443/", Some("shop")),
+            ("upstream 127.0.0.1:3000 of http://shop/", Some("shop")),
+            ("http://shop and its files", Some("shop")),
+            ("the queue", None),
+        ] {
+            assert_eq!(find_host(subject), host, "{subject}");
         }
     }
 }
