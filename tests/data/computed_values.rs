@@ -37,6 +37,7 @@ fn an_expression_reads_what_value_reads() {
         ("!CODE vars.get('port', 80) * 2", json!(160)),
         ("!CODE vars.missing if 'web' in roles else suil.node", json!(NODE)),
         ("!CODE '[role for role in roles] + [role]'", json!(["demo", "demo"])),
+        (r#"!CODE '[12 == "12", "12" != 12, 12 == "13"]'"#, json!([true, false, false])),
         ("!CODE shout(vars.app.name)", json!("SHOP!")),
         ("!CODE '[vars.app.mode, vars.app.version, vars.app.debug]'", json!(["0640", "1.10", false])),
         (r#"!CODE '{"a": None, "b": 1}'"#, json!({"b": 1})),

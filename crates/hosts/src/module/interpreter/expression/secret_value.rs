@@ -137,6 +137,13 @@ fn compare_values<'v>(left: Value<'v>, right: Value<'v>) -> starlark::Result<boo
     if (has_secret(left) || has_secret(right)) && !left.is_none() && !right.is_none() {
         return Err(to_starlark_error(refuse_computing()));
     }
+
+    // Whether `12` in YAML is a number or a text is often an accident, as with `suil.release`.
+    for (number, text) in [(left, right), (right, left)] {
+        if let Some((number, text)) = number.unpack_i32().zip(text.unpack_str()) {
+            return Ok(number.to_string() == text);
+        }
+    }
     left.equals(right)
 }
 
