@@ -7,14 +7,16 @@ use suil_base::core::{PlainValue, Problem};
 
 /// The expiry day of an account that never expires.
 const NEVER: i64 = -1;
+/// The accepted expiry days: from 1971 on.
+const EXPIRY_DAYS: std::ops::Range<i64> = 365..3_000_000;
 /// The maximum age that account tools write for a password that never expires.
-const NO_AGE: i64 = 99_999;
+const NO_AGE_LIMIT: i64 = 99_999;
 
 /// `expires` is stored in days since 1970, as in `/etc/shadow`.
 #[derive(Clone, Attributes)]
 pub struct AccountLimits {
     /// The date from which the account is disabled, such as `2030-12-31`, or `never`.
-    #[attribute(read = read_last_day, shown_as = Text)]
+    #[attribute(read = read_expiry_day, shown_as = Text)]
     expires: Option<i64>,
     /// The password's maximum age in days; `99999` means no limit.
     #[attribute(read = read_age)]
@@ -38,9 +40,9 @@ impl Wanted for AccountLimits {
 
 impl AccountLimits {
     fn list_given(&self) -> impl Iterator<Item = Limit> {
-        let last_day = |wanted| Limit { name: "expires", wanted, find: find_last_day, describe: describe_last_day };
+        let expiry = |wanted| Limit { name: "expires", wanted, find: find_expiry_day, describe: describe_expiry_day };
         let age = |wanted| Limit { name: "password_days", wanted, find: find_age, describe: describe_age };
-        self.expires.map(last_day).into_iter().chain(self.password_days.map(age))
+        self.expires.map(expiry).into_iter().chain(self.password_days.map(age))
     }
 
     /// The differences from the account; all limits for a new account. `None` if /etc/shadow could not be read.
@@ -60,11 +62,11 @@ impl AccountLimits {
 
     /// True if the change makes the account expire earlier than before.
     pub fn expires_earlier(&self, account: &Account) -> bool {
-        let old_day = find_last_day(account).filter(|day| *day != NEVER);
+        let old_day = find_expiry_day(account).filter(|day| *day != NEVER);
         self.expires.is_some_and(|day| day != NEVER && old_day.is_none_or(|old_day| day < old_day))
     }
 
-    /// The arguments of `user_set`.
+    /// The limits as arguments of the shell function `user_set`, which changes the account.
     pub fn list_arguments(&self) -> impl Iterator<Item = (&'static str, String)> {
         self.list_given().map(|limit| (limit.name, limit.wanted.to_string()))
     }
@@ -80,15 +82,16 @@ impl AccountLimits {
 }
 
 /// Dates in 1970 are refused, because suil marks a locked account with such a date.
-fn read_last_day(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
+fn read_expiry_day(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
     let text = given.line()?;
     if text == "never" {
         return Ok(NEVER);
     }
 
     let date = NaiveDate::parse_from_str(&text, "%Y-%m-%d").ok();
+    // The default date is 1970-01-01.
     let days = date.map(|date| date.signed_duration_since(NaiveDate::default()).num_days());
-    days.filter(|days| (365..3_000_000).contains(days)).ok_or_else(|| {
+    days.filter(|days| EXPIRY_DAYS.contains(days)).ok_or_else(|| {
         given
             .problem(&format!("is `{}`", text.escape_debug()))
             .expected("expected a date such as `2030-12-31`, or `never`")
@@ -97,29 +100,29 @@ fn read_last_day(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
 
 fn read_age(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
     match given.number()? {
-        days @ 1..=NO_AGE => Ok(days),
+        days @ 1..=NO_AGE_LIMIT => Ok(days),
         days => Err(given
             .problem(&format!("is {days}"))
-            .expected(format!("expected a number from 1 to {NO_AGE}, which means no limit"))),
+            .expected(format!("expected a number from 1 to {NO_AGE_LIMIT}, which means no limit"))),
     }
 }
 
-fn find_last_day(account: &Account) -> Option<i64> {
+fn find_expiry_day(account: &Account) -> Option<i64> {
     if account.expires.is_empty() { Some(NEVER) } else { account.expires.parse().ok() }
 }
 
 fn find_age(account: &Account) -> Option<i64> {
     match account.password_days.as_str() {
-        "" | "-1" => Some(NO_AGE),
+        "" | "-1" => Some(NO_AGE_LIMIT),
         days => days.parse().ok(),
     }
 }
 
-fn describe_last_day(day: i64) -> String {
+fn describe_expiry_day(day: i64) -> String {
     let date = u64::try_from(day).ok().and_then(|days| NaiveDate::default().checked_add_days(Days::new(days)));
     date.map_or_else(|| "never".to_owned(), |date| date.to_string())
 }
 
 fn describe_age(days: i64) -> String {
-    if days == NO_AGE { "no limit".to_owned() } else { days.to_string() }
+    if days == NO_AGE_LIMIT { "no limit".to_owned() } else { days.to_string() }
 }

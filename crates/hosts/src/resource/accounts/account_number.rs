@@ -15,7 +15,9 @@ pub fn read_account_id(given: &GivenAttribute<'_>) -> Result<i64, Problem> {
 /// Warns that an existing account gets another number; `key` is `uid` or `gid`. Its files keep the old number, so a later
 /// account with that number would own them.
 pub fn warn_of_new_number(account: &dyn Resource, key: &str, old: &str, new: i64) -> Option<Problem> {
-    if old.is_empty() || old == new.to_string() || !account.is_wanted() {
+    // `old` is empty for an account that an earlier operation of the plan creates.
+    let changes_number = !old.is_empty() && old != new.to_string();
+    if !changes_number || !account.is_wanted() {
         return None;
     }
 

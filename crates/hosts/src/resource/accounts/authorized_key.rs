@@ -17,6 +17,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::Saves(|name| vec![NodeState::Keys(find_key_user(name).to_owned())]),
+    // A key that has left the data is removed at the same stage as other rights.
     removal: Some(RemovalRule {
         build: |id| Ok(key_removal::build_key_removal(id.name())),
         ..RemovalRule::by_ensure(RemovalTurn::Rights, RemovalGuard::Never)
@@ -53,18 +54,18 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
     let AuthorizedKeyAttributes { key, ensure } = Attributes::read(from)?;
     let line = key.as_deref().ok_or_else(|| from.attribute_problem("key", "is missing").expected(EXPECTED))?.trim();
-    let Some((kind, body)) = parse_public_key(line) else {
+    let Some((key_type, body)) = parse_public_key(line) else {
         return Err(from.attribute_problem("key", "is not a public key").expected(EXPECTED));
     };
 
-    let common = from.common(build_key_name(user, kind, body))?;
+    let common = from.common(build_key_name(user, key_type, body))?;
     Ok(Arc::new(AuthorizedKeyResource { common, user: user.into(), line: line.into(), body: body.into(), ensure }))
 }
 
 /// Returns the resource's name, such as `kim: ssh-ed25519 …AAAABBBBCCCC`: the user, the key's type and its last characters.
-pub fn build_key_name(user: &str, kind: &str, body: &str) -> String {
+pub fn build_key_name(user: &str, key_type: &str, body: &str) -> String {
     let tail: String = body.chars().skip(body.len().saturating_sub(12)).collect();
-    format!("{user}: {kind} …{tail}")
+    format!("{user}: {key_type} …{tail}")
 }
 
 /// Returns the user in a name of the form `USER: …`.
@@ -86,9 +87,10 @@ impl Resource for AuthorizedKeyResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let (user, is_wanted) = (self.user.as_str(), self.ensure.is_present());
         let keys = facts.require::<KeysFact>(self, &request_keys(&self.user))?.into_keys();
-        let precondition = keys.is_none().then(|| format!("`{user}` must come with an earlier operation"));
+        let is_user_missing = keys.is_none();
+        let precondition = is_user_missing.then(|| format!("`{user}` must come with an earlier operation"));
         let may_get_user = effects.has(&Effect::User(user.to_owned())) || effects.any_package();
-        if keys.is_none() && is_wanted && !may_get_user {
+        if is_user_missing && is_wanted && !may_get_user {
             return Err(self
                 .problem(&format!("user `{user}` does not exist on the node"))
                 .help(format!("declare `user {user}` before it")));
@@ -105,6 +107,7 @@ impl Resource for AuthorizedKeyResource {
             (Ensure::Absent, _) => OperationVerb::Remove,
         };
 
+        // The shell function `authorize` replaces the lines that have the key by this line. An empty line removes them.
         let wanted_line = if is_wanted { self.line.as_str() } else { "" };
         let found_file = keys.content.as_ref().map_or(FoundFile::Missing, |bytes| FoundFile::Size(bytes.len() as u64));
         let lost_key = found_lines.iter().find_map(|line| revocations::name_lost_key(line, wanted_line));
@@ -115,6 +118,7 @@ impl Resource for AuthorizedKeyResource {
             action: OperationAction::call("authorize", [user, &self.body, wanted_line]),
             replaces: Vec::from_iter(keys.find_file().map(|path| ReplacedFile::new(&path, found_file))),
             revokes: Vec::from_iter(lost_key.map(|key| Revocation::of_user(&key, user))),
+            // Such a change could lock suil out, so a new login is tested after it.
             guards_access: !is_wanted || facts.ssh_user == user,
             judged_then: precondition.map(ChangeNote::Precondition),
             ..ResourceChange::default()
@@ -127,7 +131,7 @@ impl Resource for AuthorizedKeyResource {
 
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         Some(LastingDifference {
-            problem: self.find_sshd_problem(&read_keys(facts, &self.user)?)?,
+            problem: self.explain_ineffective_change(&read_keys(facts, &self.user)?)?,
             subjects: vec![self.line.clone(), self.user.clone()],
             ..LastingDifference::default()
         })
@@ -135,7 +139,8 @@ impl Resource for AuthorizedKeyResource {
 
     fn simulate(&self, facts: &mut Facts) {
         let wanted_line = self.ensure.is_present().then_some(self.line.as_str());
-        let Some(mut keys) = read_keys(facts, &self.user).or(wanted_line.map(|_| UserKeys::default())) else { return };
+        let keys_of_new_user = wanted_line.map(|_| UserKeys::default());
+        let Some(mut keys) = read_keys(facts, &self.user).or(keys_of_new_user) else { return };
 
         let text = keys.to_text();
         let lines = text.lines().filter(|line| !self.is_key_in(line)).chain(wanted_line);
@@ -148,6 +153,7 @@ impl Resource for AuthorizedKeyResource {
     }
 }
 
+/// A key is a "part" of its user: while the user is in the data, a key that has left it is removed without `--prune`.
 impl PartRules for AuthorizedKeyResource {
     fn part_of(&self) -> ResourceId {
         user::to_user_id(&self.user)
@@ -156,24 +162,28 @@ impl PartRules for AuthorizedKeyResource {
 
 impl AuthorizedKeyResource {
     /// Explains why the change has no effect on logins, for example because sshd reads another file.
-    fn find_sshd_problem(&self, keys: &UserKeys) -> Option<Problem> {
+    fn explain_ineffective_change(&self, keys: &UserKeys) -> Option<Problem> {
         let other_file = keys.find_other_file(|body| body == self.body);
         if self.ensure.is_absent() {
             let problem = self.problem(&format!("sshd still finds it in {}", other_file?));
             return Some(problem.help("remove it from that file"));
         }
+        // The key works through that other file, whatever is wrong with the file that suil writes.
         if other_file.is_some() {
             return None;
         }
 
         let sshd_files = Vec::from_iter(keys.list_sshd_files().map(|(path, _)| path));
-        if !sshd_files.is_empty() && !sshd_files.contains(&keys.find_file()?.as_str()) {
+        // The list is empty if sshd reads only the usual file.
+        let skips_managed_file = !sshd_files.is_empty() && !sshd_files.contains(&keys.find_file()?.as_str());
+        if skips_managed_file {
             let help =
                 "add `.ssh/authorized_keys` to `AuthorizedKeysFile` and reload sshd, or put the key into that file";
             return Some(self.problem(&format!("sshd reads only {}", sshd_files.join(", "))).help(help));
         }
 
-        let problem = self.problem(&format!("sshd ignores it, because {}", non_empty(keys.unsafe_path.as_ref()?)?));
+        let unsafe_access = non_empty(keys.unsafe_path.as_ref()?)?;
+        let problem = self.problem(&format!("sshd ignores it, because {unsafe_access}"));
         Some(problem.help("give that path to the user or to root, and let no others write to it: `chmod go-w`"))
     }
 

@@ -55,6 +55,7 @@ struct GroupEntry {
 
 #[derive(Clone, Copy, PartialEq, Eq, Default, Choice)]
 enum GroupSource {
+    /// `/etc/group`.
     #[default]
     Files,
     /// A directory service such as LDAP.
@@ -122,7 +123,7 @@ impl Resource for GroupResource {
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let existing = facts.require::<GroupFact>(self, &self.request())?.into_entry();
         let change = match self.attributes.ensure {
-            Ensure::Present => self.change(existing.as_ref(), facts, force),
+            Ensure::Present => self.create_or_change(existing.as_ref(), facts, force),
             Ensure::Absent => existing.as_ref().map(|entry| self.remove(entry, facts)),
         };
 
@@ -167,7 +168,7 @@ impl GroupResource {
         facts.read::<GroupFact>(&self.request()).ok()?.into_entry()
     }
 
-    fn change(&self, existing: Option<&GroupEntry>, facts: &Facts, force: bool) -> Option<ResourceChange> {
+    fn create_or_change(&self, existing: Option<&GroupEntry>, facts: &Facts, force: bool) -> Option<ResourceChange> {
         let (name, GroupAttributes { gid, system, members, .. }) = (self.name(), &self.attributes);
         let (old_gid, gid) = (existing.and_then(|entry| non_empty(&entry.gid)), gid.map(|gid| gid.to_string()));
         let old_members = existing.map(GroupEntry::list_members).unwrap_or_default();
@@ -184,9 +185,12 @@ impl GroupResource {
             return None;
         }
 
+        // `group_set NAME GID SYSTEM [MEMBERS]`. Without MEMBERS, the members stay as they are.
         let mut arguments = vec![name.to_owned(), gid.unwrap_or_default(), format_flag(*system).to_owned()];
         arguments.extend(members.as_ref().map(|members| members.join(",")));
+        let may_affect_users = existing.is_some() || members.is_some();
         Some(ResourceChange {
+            // The node records which memberships suil has added.
             made_parts: self.list_memberships(new_members, &old_members),
             removed_parts: self.list_memberships(&old_members, new_members),
             verb: if existing.is_some() { OperationVerb::Change } else { OperationVerb::Create },
@@ -194,7 +198,7 @@ impl GroupResource {
             diff,
             action: OperationAction::call("group_set", arguments),
             brings: vec![Effect::Group(name.to_owned())],
-            guards_access: (existing.is_some() || members.is_some()) && self.may_cut_access(&old_members, facts),
+            guards_access: may_affect_users && self.may_lock_suil_out(&old_members, facts),
             ..ResourceChange::default()
         })
     }
@@ -206,9 +210,10 @@ impl GroupResource {
     }
 
     /// True if a change of this group could lock suil out. Rules of sshd and sudo can admit or refuse the members of any group.
-    fn may_cut_access(&self, old_members: &[String], facts: &Facts) -> bool {
+    fn may_lock_suil_out(&self, old_members: &[String], facts: &Facts) -> bool {
         let mut members = old_members.iter().chain(self.attributes.members.iter().flatten());
-        access_paths::GROUPS.contains(&self.name()) || members.any(|user| *user == facts.ssh_user)
+        let lets_members_become_root = access_paths::GROUPS.contains(&self.name());
+        lets_members_become_root || members.any(|user| *user == facts.ssh_user)
     }
 
     fn remove(&self, existing: &GroupEntry, facts: &Facts) -> ResourceChange {
@@ -217,7 +222,7 @@ impl GroupResource {
             title: format!("remove group {}", self.name()),
             diff: ResourceDiff::of("gid", non_empty(&existing.gid), None),
             action: OperationAction::call("group_remove", [self.name()]),
-            guards_access: self.may_cut_access(&existing.list_members(), facts),
+            guards_access: self.may_lock_suil_out(&existing.list_members(), facts),
             ..ResourceChange::default()
         }
     }

@@ -26,7 +26,7 @@ pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
 pub fn list_keys(facts: &Facts, user: &str) -> Vec<(String, String)> {
     let content = read_keys(facts, user).unwrap_or_default().to_text();
     let lines = content.lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    let name_key = |line: &str| parse_public_key(line).map(|(kind, body)| build_key_name(user, kind, body));
+    let name_key = |line: &str| parse_public_key(line).map(|(key_type, body)| build_key_name(user, key_type, body));
     lines.filter_map(|line| Some((name_key(line)?, line.to_owned()))).collect()
 }
 
@@ -42,14 +42,16 @@ impl Resource for KeyRemoval {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        // Unknown keys must fail the plan. Below, they would look like a key that is already gone.
         facts.require::<KeysFact>(self, &request_keys(&self.user))?;
         self.build_absent_key(facts).map_or(Ok(Vec::new()), |key| key.compare(facts, effects, force))
     }
 
+    /// Reports the key if sshd still finds it in a file that suil does not write.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
-        let (_, tail) = self.name().rsplit_once('…')?;
+        let (_, end_of_key) = self.name().rsplit_once('…')?;
         let keys = read_keys(facts, &self.user)?;
-        let path = keys.find_other_file(|body| body.ends_with(tail))?;
+        let path = keys.find_other_file(|body| body.ends_with(end_of_key))?;
 
         let problem =
             Problem::new(format!("the key of {} has left the data, but sshd still finds it in {path}", self.name()));
@@ -67,6 +69,7 @@ impl Resource for KeyRemoval {
     }
 }
 
+/// A key is a "part" of its user: while the user is in the data, the key is removed without `--prune`.
 impl PartRules for KeyRemoval {
     fn part_of(&self) -> ResourceId {
         user::to_user_id(&self.user)

@@ -18,7 +18,8 @@ pub struct UserKeys {
     pub content: Option<Vec<u8>>,
     /// Set if sshd may read other files. Each line has the path of a file, a tab, and the base64 parts of its keys.
     key_files: Option<Vec<String>>,
-    /// A path whose owner or mode makes sshd ignore the keys, as `PATH is OWNER:GROUP MODE`; may be empty.
+    /// Set and not empty if the owner or mode of a path makes sshd ignore the keys. The text is
+    /// `PATH is OWNER:GROUP MODE`.
     #[field(name = "unsafe")]
     pub unsafe_path: Option<String>,
 }

@@ -4,8 +4,9 @@ use crate::resource::shared::{FactRequest, Fields, Resource};
 
 #[derive(Fields)]
 pub struct OwnedDataFact {
+    /// The number of all its paths.
     count: u64,
-    /// The first paths, each of which begins with `./`.
+    /// The first paths, relative to the root folder, such as `./var/lib/app`.
     list: Vec<String>,
 }
 

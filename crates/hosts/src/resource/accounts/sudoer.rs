@@ -22,7 +22,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::ByPath,
 };
 
-/// The module reads `content`, `source` and `template` into the content of the resource.
+/// `content`, `source` and `template` are only declared here. Their text arrives in `build` as `from.content`.
 #[derive(Attributes)]
 struct SudoerAttributes {
     /// One or more rules, such as `anna ALL=(ALL) ALL`.
@@ -40,7 +40,7 @@ struct SudoerAttributes {
     only_managed: bool,
 }
 
-/// The files that sudo reads after this one.
+/// What the node reports about the files in `/etc/sudoers.d` that sudo reads after the file of this resource.
 #[derive(Default, Fields)]
 struct LaterRulesFact {
     /// True if one of them requires a password from a group, or from everyone.
@@ -55,7 +55,8 @@ struct LaterRulesFact {
 #[derive(Debug)]
 struct SudoerResource {
     file: FileResource,
-    /// The same file with `Defaults:USER !authenticate`, for a node with such a later rule. No rule overrides that line.
+    /// The same file with `Defaults:USER !authenticate`, for a node with such a later rule. No rule overrides that
+    /// line. Set only if the file has a single rule, which lets one user run everything without a password.
     without_password: Option<FileResource>,
     /// True if the file is removed only if the node has recorded that suil manages it.
     only_managed: bool,
@@ -111,6 +112,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
 /// Returns `anna` for a file whose only rule is `anna ALL=(ALL) NOPASSWD: ALL`.
 fn find_passwordless_user(rules: &str) -> Option<&str> {
+    // A name that begins with `%`, `#` or `+` is a group, a uid or a netgroup.
     match Vec::from_iter(rules.split_whitespace())[..] {
         [user, "ALL=(ALL:ALL)" | "ALL=(ALL)", "NOPASSWD:", "ALL"] if !user.starts_with(['%', '#', '+']) => Some(user),
         _ => None,
@@ -135,7 +137,9 @@ impl Resource for SudoerResource {
         if self.spares_unmanaged_file(facts) {
             return Ok(Vec::new());
         }
-        if self.without_password.is_some() && self.read_later_rules(facts).tool == "sudo-rs" {
+        let needs_exception_in_sudo_rs =
+            self.without_password.is_some() && self.read_later_rules(facts).tool == "sudo-rs";
+        if needs_exception_in_sudo_rs {
             return Err(self
                 .problem("a later file in /etc/sudoers.d requires a password from a whole group, also from this user")
                 .note("the node uses sudo-rs, which cannot make an exception for one user")
@@ -163,7 +167,8 @@ impl SudoerResource {
             return false;
         }
         let memory = NodeMemory::read(facts);
-        !matches!(memory.list_state, ListState::Unreadable(_)) && !memory.managed.contains(&self.id())
+        let is_record_unreadable = matches!(memory.list_state, ListState::Unreadable(_));
+        !is_record_unreadable && !memory.managed.contains(&self.id())
     }
 
     fn request_later_rules(&self) -> FactRequest {

@@ -29,6 +29,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::Saves(|name| vec![NodeState::Value("user", name.to_owned())]),
+    // A user who has left the data can be pruned, unless suil needs that user to log in.
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Users, RemovalGuard::Login(is_login_user))),
     mount_order: MountOrder::Owner,
 };
@@ -60,6 +61,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         return Err(from.problem("root cannot be removed").expected("expected another user"));
     }
 
+    // Without `not_groups`, its condition has no effect, so the node need not be asked about that path.
     if attributes.not_groups.is_empty() {
         attributes.not_groups_if = None;
     }
@@ -74,6 +76,11 @@ pub fn find_user_attributes(resource: &dyn Resource) -> Option<&UserAttributes> 
 /// Returns the uid that a `user` resource currently has on the node.
 pub fn find_uid(user: &dyn Resource, facts: &Facts) -> Option<u32> {
     user.downcast::<UserResource>()?.read_account(facts)?.entry.uid.parse().ok()
+}
+
+/// Returns the home that a `user` resource currently has on the node.
+pub fn find_home(user: &dyn Resource, facts: &Facts) -> Option<String> {
+    Some(user.downcast::<UserResource>()?.read_account(facts)?.entry.home)
 }
 
 pub fn to_user_id(name: &str) -> ResourceId {
@@ -130,7 +137,8 @@ impl Resource for UserResource {
 
         // A home that is moved or deleted must not contain a mount point.
         let new_home = if self.is_wanted() { home.as_deref() } else { None };
-        if new_home.is_some() || (!self.is_wanted() && *remove_home) {
+        let deletes_home = !self.is_wanted() && *remove_home;
+        if new_home.is_some() || deletes_home {
             requests.push(mounts_below::request_home_mounts(self.name(), new_home));
         }
         requests
@@ -138,6 +146,7 @@ impl Resource for UserResource {
 
     fn wanted(&self) -> PlainValue {
         let mut wanted = self.attributes.to_named_wanted("name", self.name());
+        // `only_groups` has no effect without `groups`.
         if self.attributes.groups.is_some() {
             wanted.set("only_groups", self.attributes.only_groups);
         }
@@ -148,10 +157,11 @@ impl Resource for UserResource {
         let fact: UserFact = facts.require(self, &self.request())?;
         let account = fact.to_account();
 
-        // The user stays in a group whose own `members` name the user, unless `not_groups` says otherwise.
+        // `resolve_attributes` adds the groups that have left `groups` to `not_groups`. The user stays in such a group
+        // if the group's own `members` name the user.
         let mut wanted = self.resolve_attributes(account.as_ref(), facts)?;
-        let is_explicit = |group: &String| self.attributes.not_groups.contains(group);
-        wanted.not_groups.retain(|group| is_explicit(group) || !self.is_declared_member(group, effects));
+        let is_in_not_groups = |group: &String| self.attributes.not_groups.contains(group);
+        wanted.not_groups.retain(|group| is_in_not_groups(group) || !self.is_declared_member(group, effects));
 
         UserComparison { user: self, wanted, fact, account, facts, effects }.list_changes(force)
     }
@@ -191,6 +201,7 @@ impl AccountRules for UserResource {
         keys.chain(self.list_undeclared_memberships(facts)).collect()
     }
 
+    /// The parts that suil's own login needs: the memberships that let the user become root, and the SSH key.
     fn list_login_parts(&self, facts: &Facts) -> Vec<ResourceId> {
         if self.name() != facts.ssh_user {
             return Vec::new();
@@ -274,6 +285,7 @@ fn simulate_account(name: &str, wanted: &UserAttributes, old_account: Option<Acc
         ..Account::default()
     });
 
+    // Plain attributes, such as `shell`, are set as they are written.
     wanted.list_plain().iter().for_each(|attribute| attribute.simulate(&mut account.entry));
     if let Some(uid) = wanted.uid {
         account.entry.uid = uid.to_string();
@@ -288,6 +300,7 @@ fn simulate_account(name: &str, wanted: &UserAttributes, old_account: Option<Acc
     wanted.limits.simulate(&mut account);
     Account {
         groups: wanted.list_groups_after(&account.groups),
+        // The node reports only the sha256 of a password hash.
         password: wanted.password.as_ref().map_or(account.password, |hash| digest::sha256(hash.as_bytes())),
         home_folder: if wanted.creates_home() { Some(true) } else { account.home_folder },
         ssh_key: if wanted.create_ssh_key { GeneratedKey::Yes } else { account.ssh_key },

@@ -7,6 +7,10 @@ use crate::resource::shared::{Attributes, Ensure, GivenAttribute, Wanted};
 use suil_base::core::Problem;
 use suil_base::data::secret::NO_KEY;
 
+// The options in `#[attribute(…)]`:
+// - `plain`: the value is compared with the field of the same name in `PasswdEntry`, and set as it is written.
+// - `not_wanted`: the derived wanted state, by which two declarations are compared, leaves it out.
+// - `for_stock_modules`: it is meant for the modules that come with suil.
 #[derive(Clone, Attributes, Wanted)]
 #[attribute(fact = PasswdEntry)]
 pub struct UserAttributes {
@@ -111,6 +115,7 @@ fn read_group_names(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> 
 
 fn read_password_hash(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     let hash = read_passwd_text(given)?;
+    // `NO_KEY` stands in for a secret that was not decrypted.
     if hash.starts_with(['$', '!', '*', '_']) || hash == NO_KEY {
         return Ok(hash);
     }

@@ -1,4 +1,7 @@
-//! Compares a `user` with the account on the node, and builds the changes: one for the account, and one for its password.
+//! Compares a `user` with the account on the node, and builds the changes: one for the account, and one for its
+//! password.
+//!
+//! The "parts" of a user are its SSH keys and group memberships. The node records which of them suil has added.
 
 use super::authorized_key::{self, find_key_user};
 use super::group::{self, directory_service_problem};
@@ -29,13 +32,20 @@ struct UserSet<'a> {
     #[serde(flatten)]
     values: IndexMap<&'static str, String>,
     only_groups: bool,
+    /// The groups that the user leaves.
     not_groups: Option<&'a [String]>,
+    /// Generates a key pair on the node.
     ssh_key: bool,
     system: bool,
+    /// For a new user: `yes` or `no`.
     create_home: Option<&'static str>,
+    /// `home` changes only in `/etc/passwd`, and no folder is moved.
     keep_home: bool,
+    /// Creates the missing home folder of an existing user.
     make_home: bool,
+    /// Accepts a missing shell, because a later operation installs it.
     late_shell: bool,
+    /// Opens an account that a failed removal has locked.
     unlock: bool,
 }
 
@@ -53,6 +63,7 @@ impl UserComparison<'_> {
         if !changes.is_empty() && matches!(self.fact.state, UserState::Directory { .. }) {
             return Err(directory_service_problem(self.user));
         }
+        // A change of the account that suil logs in as could lock suil out, so a new login is tested after it.
         for change in &mut changes {
             change.guards_access = self.account.is_some() && self.facts.ssh_user == self.user.name();
         }
@@ -61,9 +72,10 @@ impl UserComparison<'_> {
 
     fn change_account(&self, force: bool) -> Result<Option<ResourceChange>, Problem> {
         let (name, is_new) = (self.user.name(), self.account.is_none());
-        let shell = check_login_shell(self.user, self.wanted.shell.as_deref(), self.fact.shell_file, self.effects)?;
-        let home = self.plan_home()?;
-        let diff = self.diff_account(home)?;
+        let shell_state =
+            check_login_shell(self.user, self.wanted.shell.as_deref(), self.fact.shell_file, self.effects)?;
+        let home_step = self.plan_and_check_home()?;
+        let diff = self.diff_account(home_step)?;
         if !is_new && diff.attributes.is_empty() && !force {
             return Ok(None);
         }
@@ -71,7 +83,7 @@ impl UserComparison<'_> {
         let mut change = ResourceChange {
             verb: if is_new { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("{} user {name}", if is_new { "create" } else { "change" }),
-            action: OperationAction::call_with("user_set", name, &self.list_arguments(&diff, home, shell)),
+            action: OperationAction::call_with("user_set", name, &self.list_arguments(&diff, home_step, shell_state)),
             brings: vec![Effect::User(name.to_owned())],
             ..ResourceChange::default()
         };
@@ -83,7 +95,7 @@ impl UserComparison<'_> {
             }
         }
 
-        if shell == ShellState::InstalledEarlier && self.sets_attribute(&diff, "shell") {
+        if shell_state == ShellState::InstalledEarlier && self.sets_attribute(&diff, "shell") {
             let note = self.wanted.shell.as_ref().map(|path| format!("{path} must come with an earlier operation"));
             change.judged_then = note.map(ChangeNote::Precondition);
         }
@@ -97,7 +109,8 @@ impl UserComparison<'_> {
         Ok(Some(ResourceChange { diff, ..change }))
     }
 
-    fn plan_home(&self) -> Result<Option<HomeStep>, Problem> {
+    /// Decides what happens to the home of an existing local user, and refuses to move a home that contains a mount.
+    fn plan_and_check_home(&self) -> Result<Option<HomeStep>, Problem> {
         let UserState::Local(account) = &self.fact.state else { return Ok(None) };
         let new_home = self.wanted.home.as_deref();
 
@@ -109,7 +122,7 @@ impl UserComparison<'_> {
     }
 
     /// Lists all differences except the password.
-    fn diff_account(&self, home: Option<HomeStep>) -> Result<ResourceDiff, Problem> {
+    fn diff_account(&self, home_step: Option<HomeStep>) -> Result<ResourceDiff, Problem> {
         let (wanted, account) = (&self.wanted, self.account.as_ref());
         let entry = account.map(|account| &account.entry);
         let mut diff = ResourceDiff::default();
@@ -125,6 +138,7 @@ impl UserComparison<'_> {
             diff.add("group", entry.map(|entry| entry.group.as_str()), Some(group));
         }
         diff.attributes.extend(self.diff_groups());
+        // Plain attributes, such as `shell`, are compared as they are written.
         diff.attributes.extend(wanted.list_plain().iter().filter_map(|attribute| attribute.diff(entry)));
 
         let limits = wanted.limits.diff(account);
@@ -136,10 +150,11 @@ impl UserComparison<'_> {
             GeneratedKey::Unreadable => return Err(unknown_state_problem(self.user, "the home folder cannot be read")),
         }
 
-        if let Some((step, entry)) = home.zip(entry) {
+        if let Some((step, entry)) = home_step.zip(entry) {
             diff.attributes.push(step.describe(&entry.home, wanted.home.as_deref().unwrap_or(&entry.home)));
         }
         // A new user takes over the home folder that a removed account has left, unless it belongs to root.
+        // `owner` is the uid of that folder's owner, or empty if there is no folder.
         if let UserState::Absent { old_home: owner } = &self.fact.state
             && wanted.creates_home()
             && !["", "0"].contains(&owner.as_str())
@@ -181,10 +196,11 @@ impl UserComparison<'_> {
 
     /// True if the change sets this attribute: all attributes for a new user or a forced change, otherwise those in `diff`.
     fn sets_attribute(&self, diff: &ResourceDiff, attribute: &str) -> bool {
+        // Only a forced change has an empty diff.
         self.account.is_none() || diff.attributes.is_empty() || diff.has(attribute)
     }
 
-    fn list_arguments(&self, diff: &ResourceDiff, home: Option<HomeStep>, shell: ShellState) -> UserSet<'_> {
+    fn list_arguments(&self, diff: &ResourceDiff, home_step: Option<HomeStep>, shell_state: ShellState) -> UserSet<'_> {
         let (wanted, is_new) = (&self.wanted, self.account.is_none());
         let mut values = IndexMap::new();
         values.extend(wanted.uid.map(|uid| ("uid", uid.to_string())));
@@ -204,14 +220,15 @@ impl UserComparison<'_> {
             system: is_new && wanted.system,
             create_home: is_new.then(|| format_flag(wanted.creates_home())),
             keep_home: changes_home && !wanted.creates_home(),
-            make_home: !changes_home && home == Some(HomeStep::Create),
-            late_shell: shell == ShellState::InstalledLater && self.sets_attribute(diff, "shell"),
+            make_home: !changes_home && home_step == Some(HomeStep::Create),
+            late_shell: shell_state == ShellState::InstalledLater && self.sets_attribute(diff, "shell"),
             unlock: self.account.as_ref().is_some_and(|account| account.locked),
         }
     }
 
     fn add_effects_of_creation(&self, change: &mut ResourceChange) {
         let name = self.user.name();
+        // Without `group`, the user gets a group of the same name.
         if self.wanted.group.is_none() {
             change.brings.push(Effect::Group(name.to_owned()));
         }
@@ -224,6 +241,7 @@ impl UserComparison<'_> {
 
     /// The credentials that the account loses, apart from its password.
     fn list_lost_access(&self, account: &Account) -> Vec<Revocation> {
+        // `group` may be the number of the present primary group, which is then kept.
         let new_primary = self.wanted.group.as_ref().filter(|group| **group != account.entry.gid);
         let mut kept_groups = self.new_groups();
         kept_groups.push(new_primary.unwrap_or(&account.entry.group).clone());
@@ -242,6 +260,7 @@ impl UserComparison<'_> {
     fn change_password(&self, force: bool) -> Result<Option<ResourceChange>, Problem> {
         let Some(hash) = &self.wanted.password else { return Ok(None) };
         let mut change = self.set_password(hash);
+        // Only a local account has an old password to compare with.
         let UserState::Local(Account { password: old_digest, .. }) = &self.fact.state else { return Ok(Some(change)) };
 
         if old_digest == UNREADABLE {
@@ -313,6 +332,8 @@ pub fn to_membership_id(user: &str, group: &str) -> ResourceId {
 /// True if the account has a usable password other than `hash`. The node reports only the sha256 of its current hash.
 fn has_other_password(old_digest: &str, hash: &str) -> bool {
     let locked = format!("!{hash}");
+    // With one of the first five values, the account has no usable password.
     let same_or_none = ["", "!", "!!", "*", "!*", hash, &locked];
-    old_digest != "none" && same_or_none.iter().all(|other| digest::sha256(other.as_bytes()) != old_digest)
+    let has_no_hash = old_digest == "none";
+    !has_no_hash && same_or_none.iter().all(|other| digest::sha256(other.as_bytes()) != old_digest)
 }

@@ -2,7 +2,7 @@
 
 use crate::resource::shared::{Choice, Fields};
 
-/// The value of a field that only root can read.
+/// What the node reports in place of a value from `/etc/shadow` if it cannot read that file.
 pub const UNREADABLE: &str = "unreadable";
 
 #[derive(Fields)]
@@ -36,6 +36,7 @@ pub enum UserState {
 pub struct PasswdEntry {
     pub uid: String,
     pub gid: String,
+    /// The name of the primary group.
     pub group: String,
     pub comment: String,
     pub home: String,
@@ -51,12 +52,14 @@ pub struct Account {
     pub password: String,
     /// Whether the current home folder exists.
     pub home_folder: Option<bool>,
-    /// If `home` changes, what is at the new path: `missing`, `other`, `home of NAME`, or the uid of a folder's owner.
+    /// Not a path. If `home` changes, this says what is at the new path: `missing`, `other` (not a folder),
+    /// `home of NAME`, or the uid of a folder's owner.
     pub new_home: String,
     /// True if a failed removal has left the account locked.
     pub locked: bool,
     /// In days since 1970; empty if there is no limit, or [`UNREADABLE`].
     pub expires: String,
+    /// The maximum age of the password; empty or `-1` if there is no limit.
     pub password_days: String,
     pub ssh_key: GeneratedKey,
     /// True if sshd refuses its keys because its password is `!`.

@@ -28,7 +28,8 @@ pub fn plan_home(user: &dyn Resource, new_home: Option<&str>, account: &Account)
     }
     let Some(home) = new_home.filter(|home| home != old_home) else {
         let is_folder_missing = account.home_folder == Some(false);
-        let is_lost = is_folder_missing && !["", "/nonexistent", "/dev/null"].contains(&&**old_home);
+        let has_no_home_on_purpose = ["", "/nonexistent", "/dev/null"].contains(&&**old_home);
+        let is_lost = is_folder_missing && !has_no_home_on_purpose;
         return Ok(is_lost.then_some(HomeStep::Create));
     };
 
@@ -70,6 +71,7 @@ pub fn build_process_check(diff: &ResourceDiff, uid: &str, effects: &PlannedEffe
     }
     let changed = diff.attributes.iter().find(|attribute| ["home", "uid"].contains(&attribute.name.as_str()))?;
 
+    // `settled` has the resources that the plan changes before this user.
     let stopped = effects
         .settled
         .iter()
@@ -100,11 +102,11 @@ pub enum ShellState {
 pub fn check_login_shell(
     resource: &dyn Resource,
     shell: Option<&str>,
-    file: Option<ShellFile>,
+    shell_file: Option<ShellFile>,
     effects: &PlannedEffects,
 ) -> Result<ShellState, Problem> {
     let Some(shell) = shell else { return Ok(ShellState::Present) };
-    if matches!(file, None | Some(ShellFile::Program)) || refuses_logins(shell) {
+    if matches!(shell_file, None | Some(ShellFile::Program)) || refuses_logins(shell) {
         return Ok(ShellState::Present);
     }
     if effects.any_package() || effects.has(&Effect::Path(shell.to_owned())) {
@@ -116,7 +118,7 @@ pub fn check_login_shell(
         return Ok(ShellState::InstalledLater);
     }
 
-    let problem = match file {
+    let problem = match shell_file {
         Some(ShellFile::Missing) => resource.problem(&format!("the node has no login shell `{shell}`")).help(format!(
             "install the package that provides it, for example with `packages.install: [{package}]`, or use another shell"
         )),

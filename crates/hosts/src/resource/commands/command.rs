@@ -138,7 +138,7 @@ fn shorten_test(test: &str) -> String {
 enum GuardVerdict {
     Run,
     Skip,
-    /// The result is not known yet: the operation runs the guard itself.
+    /// The result is not known yet: the operation runs the guards itself.
     Unknown,
 }
 
@@ -146,22 +146,23 @@ impl_declared!(CommandResource, KIND.name);
 
 impl Resource for CommandResource {
     fn explain_drift(&self, _remaining: &ResourceChange, _node: &str, is_done: bool) -> Option<DriftAdvice> {
-        let note = match &self.attributes.creates {
+        let explanation = match &self.attributes.creates {
             _ if !is_done => "the command was not needed when the plan was made, but it is needed now".to_owned(),
             Some(path) => format!("the command ran, but {path} is still missing"),
             None if self.attributes.only_if.is_some() => "the command ran, but its `only_if` still succeeds".to_owned(),
             None => "the command ran, but its `unless` still fails".to_owned(),
         };
         let help = "make sure that `run` changes what `creates`, `unless` or `only_if` check, and list in `needs` the resources that they depend on";
-        Some(DriftAdvice { note: Some(note), help: help.to_owned().into() })
+        Some(DriftAdvice { note: Some(explanation), help: help.to_owned().into() })
     }
 
+    /// Asks for the user's consent before an unfinished command runs again, if someone has changed its `creates` since.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
-        let note = self.start_note.as_ref()?.find_if_outdated(facts)?;
+        let note_path = self.start_note.as_ref()?.find_if_outdated(facts)?;
         let (name, creates) = (self.name(), self.attributes.creates.as_ref()?);
         let what = format!("command `{name}` has not finished, so it would run again, but {creates} has changed since");
 
-        let help = format!("if someone has finished it by hand, delete {note} on the node");
+        let help = format!("if someone has finished it by hand, delete {note_path} on the node");
         Some(LastingDifference {
             problem: path::add_place(self, Problem::new(what).help(help)),
             blocks: vec![self.id()],
@@ -201,6 +202,7 @@ impl Resource for CommandResource {
         if let Some(user) = &self.attributes.settings.user {
             check_job_user(self, user, facts, effects)?;
         }
+        // A triggered command is planned by `fire`, when a resource in `triggered_by` changes.
         if !self.attributes.triggered_by.is_empty() {
             return Ok(Vec::new());
         }
@@ -230,6 +232,7 @@ impl Resource for CommandResource {
             });
         }
         for test in self.attributes.list_tests() {
+            // After the run, each test says that the command is no longer needed.
             let status = if test.must_pass { "1" } else { "0" }.to_owned();
             facts.put(&self.request_test(test.code), &TestFact { status, ..TestFact::default() });
         }
@@ -258,11 +261,12 @@ impl TriggerRules for CommandResource {
 
 impl CommandResource {
     fn request_test(&self, test: &str) -> FactRequest {
-        TestFact::request(&self.wrap_as_command(test))
+        TestFact::request(&self.wrap_test_or_undo(test))
     }
 
-    /// Puts the lines that set the environment and the working directory before `command`.
-    fn add_surroundings(&self, command: &str) -> String {
+    /// Puts the lines that set the environment and the working directory before `command`. A home that is missing falls
+    /// back to the user's own home, and then to `/`.
+    fn add_environment_and_cwd(&self, command: &str) -> String {
         let command = match &self.attributes.cwd {
             Some(home) if is_home(home) => format!("cd {home} 2>/dev/null || cd 2>/dev/null || cd /\n{command}"),
             Some(cwd) => format!("cd {} || exit 126\n{command}", shell::quote(cwd)),
@@ -272,8 +276,8 @@ impl CommandResource {
     }
 
     /// Returns the script for a test or an undo, with the user, the environment and the directory of the command.
-    fn wrap_as_command(&self, test: &str) -> String {
-        self.attributes.settings.run_as_user(self.add_surroundings(test))
+    fn wrap_test_or_undo(&self, test: &str) -> String {
+        self.attributes.settings.run_as_user(self.add_environment_and_cwd(test))
     }
 
     fn check_guards(&self, facts: &Facts, effects: &PlannedEffects) -> Result<GuardVerdict, String> {
@@ -287,6 +291,7 @@ impl CommandResource {
         let mut verdict = GuardVerdict::Run;
         for test in self.attributes.list_tests() {
             let fact: TestFact = facts.read(&self.request_test(test.code))?;
+            // The test is `unsure` if it could not give an answer. `said` is the end of its output.
             if fact.unsure && effects.changed.is_empty() {
                 // A shell exits with 126 or 127 if it cannot start a program.
                 let what =
@@ -308,10 +313,12 @@ impl CommandResource {
         self.start_note.as_ref().is_some_and(|note| note.is_unfinished(facts))
     }
 
-    /// A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of processes. `set -e`
-    /// stays on, so a command of several lines ends at the first failure.
-    fn build_run(&self, code: &str) -> String {
-        let run = self.add_surroundings(code);
+    /// Returns the script for `run`, with the user, the environment and the directory of the command.
+    ///
+    /// It uses a subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of
+    /// processes. `set -e` stays on, so a command of several lines ends at the first failure.
+    fn wrap_run_script(&self, code: &str) -> String {
+        let run = self.add_environment_and_cwd(code);
         match &self.attributes.settings.user {
             Some(_) => self.attributes.settings.run_as_user(format!("set -e\n{run}")) + "\n",
             None => format!("(\nset +u\n{run}\n)\n"),
@@ -323,10 +330,10 @@ impl CommandResource {
         let code = prepare_script(&self.attributes.run);
         let user = self.attributes.settings.user.as_deref();
 
-        let numbered = find_interpreter(&self.attributes.run)
-            .is_none()
-            .then(|| build_numbered_script(&self.add_surroundings(""), &code, user));
-        let script = numbered.flatten().unwrap_or_else(|| self.build_run(&code));
+        let is_run_by_sh = find_interpreter(&self.attributes.run).is_none();
+        let setup = self.add_environment_and_cwd("");
+        let numbered = is_run_by_sh.then(|| build_numbered_script(&setup, &code, user));
+        let script = numbered.flatten().unwrap_or_else(|| self.wrap_run_script(&code));
         self.start_note.as_ref().map(|note| note.surround(&script)).unwrap_or(script)
     }
 
@@ -339,7 +346,8 @@ impl CommandResource {
         format!("it runs only if {}", conditions.join(" and "))
     }
 
-    /// The guards to run again right before `run`. Their results may have changed since the plan was made.
+    /// The guards to run again right before `run`. Their results may have changed since the plan was made. The shell
+    /// functions `no_longer_needed` and `ask_again` end the operation if the command is not needed.
     fn build_recheck(&self, run: String) -> Option<CommandGuard> {
         let mut questions = String::new();
         if let Some(creates) = &self.attributes.creates {
@@ -349,7 +357,7 @@ impl CommandResource {
             questions.push_str(&format!("{is_needed} || no_longer_needed {why}\n"));
         }
         for GuardTest { attribute, code, .. } in self.attributes.list_tests() {
-            let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.wrap_as_command(code)));
+            let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.wrap_test_or_undo(code)));
             questions.push_str(&format!("ask_again {attribute} {title} {test}\n"));
         }
         (!questions.is_empty()).then_some(CommandGuard { questions, run: Some(run) })
@@ -363,7 +371,7 @@ impl CommandResource {
             script += &format!("[ ! -e {} ] || exit 0\n", shell::quote(creates));
         }
         for test in self.attributes.list_tests() {
-            let run = format!("(\nset +eu\n{}\n) >/dev/null 2>&1", self.wrap_as_command(test.code));
+            let run = format!("(\nset +eu\n{}\n) >/dev/null 2>&1", self.wrap_test_or_undo(test.code));
             script +=
                 &if test.must_pass { format!("{run} || exit 0\n") } else { format!("if {run}; then exit 0; fi\n") };
         }
@@ -371,8 +379,8 @@ impl CommandResource {
     }
 
     fn change(&self, verdict: GuardVerdict) -> Option<ResourceChange> {
-        let run = self.build_run(&self.attributes.run);
-        let (script, judged_then) = match verdict {
+        let run = self.wrap_run_script(&self.attributes.run);
+        let (script, plan_note) = match verdict {
             GuardVerdict::Skip => return None,
             GuardVerdict::Run => (run.clone(), None),
             GuardVerdict::Unknown => {
@@ -380,17 +388,20 @@ impl CommandResource {
             }
         };
 
-        let surround = |code: &str| self.wrap_as_command(&format!("set -e\n{code}"));
+        let wrap_undo = |code: &str| self.wrap_test_or_undo(&format!("set -e\n{code}"));
+        // A triggered command is usually a reload, so its undo must run after the files have been restored.
+        let reads_files = !self.attributes.triggered_by.is_empty();
         Some(ResourceChange {
             verb: OperationVerb::Run,
             title: format!("run {}", self.name()),
             diff: ResourceDiff { attributes: self.attributes.settings.attributes(), text: None },
-            undo: self.attributes.guard.build_undo(&script, !self.attributes.triggered_by.is_empty(), surround),
+            undo: self.attributes.guard.build_undo(&script, reads_files, wrap_undo),
             action: OperationAction::script(script),
             shown_code: (self.name() != self.attributes.run.trim()).then(|| self.attributes.run.clone()),
+            // It runs in place of `action`, and only for commands that users have written.
             checked_script: (!self.place().is_some_and(is_stock_place)).then(|| self.build_checked_script()),
-            judged_then,
-            preview: self.attributes.preview.as_ref().map(|preview| self.add_surroundings(preview)),
+            judged_then: plan_note,
+            preview: self.attributes.preview.as_ref().map(|preview| self.add_environment_and_cwd(preview)),
             guards_access: self.attributes.guard.guards_access,
             guard: self.build_recheck(run),
             attempts: self.attributes.settings.attempts,

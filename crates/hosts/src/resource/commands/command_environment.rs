@@ -3,7 +3,7 @@
 use crate::resource::shared::*;
 use suil_base::core::shell;
 
-/// Names and values. A value may be a secret, so a wanted state has its digest.
+/// Names and values. A value may be a secret, so the wanted state, which suil prints and stores, has only its digest.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct CommandEnvironment(Vec<(String, String)>);
 
@@ -65,7 +65,8 @@ fn read_variable(given: &GivenAttribute<'_>, name: &str, value: &PlainValue) -> 
     };
 
     let is_word = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'_';
-    if name.is_empty() || !name.bytes().all(is_word) || name.starts_with(|first: char| first.is_ascii_digit()) {
+    let begins_with_digit = name.starts_with(|first: char| first.is_ascii_digit());
+    if name.is_empty() || !name.bytes().all(is_word) || begins_with_digit {
         let problem = given.problem(&format!("contains the name `{}`", name.escape_debug()));
         return Err(problem.expected("expected letters, digits and underscores, and no digit at the start"));
     }
@@ -76,7 +77,8 @@ fn read_variable(given: &GivenAttribute<'_>, name: &str, value: &PlainValue) -> 
     Ok((name.to_owned(), text))
 }
 
-/// In a list such as `PATH=/opt/bin:$PATH`, the variable's own name means its present value. Any other `$` is text.
+/// Quotes a value for the shell. In a list such as `PATH=/opt/bin:$PATH`, the variable's own name means its present
+/// value. Any other `$` is text.
 fn quote_value(name: &str, value: &str) -> String {
     let parts = Vec::from_iter(value.split(':'));
     let is_own_name = |part: &&str| **part == format!("${name}") || **part == format!("${{{name}}}");
@@ -85,8 +87,11 @@ fn quote_value(name: &str, value: &str) -> String {
     // If the variable is unset, its colon is left out too: an empty item in `PATH` would mean the current folder.
     let [before, after] = [parts.get(..at), parts.get(at + 1..)].map(|parts| parts.unwrap_or_default().join(":"));
     match (before.is_empty(), after.is_empty()) {
+        // `$PATH:/b` becomes `"${PATH:+$PATH:}"/b`.
         (true, _) => format!("\"${{{name}:+${name}:}}\"{}", shell::quote(&after)),
+        // `/a:$PATH` becomes `/a"${PATH:+:$PATH}"`.
         (false, true) => format!("{}\"${{{name}:+:${name}}}\"", shell::quote(&before)),
+        // `/a:$PATH:/b` becomes `/a"${PATH:+:$PATH}":/b`.
         (false, false) => format!("{}\"${{{name}:+:${name}}}\":{}", shell::quote(&before), shell::quote(&after)),
     }
 }

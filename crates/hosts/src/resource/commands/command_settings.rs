@@ -1,4 +1,5 @@
-//! The user, the environment and the attempts of a command: for the resource `command`, and for `run()` in `deploy()`.
+//! The user, the environment and the attempts of a command, and how it is undone. The resource `command` has these
+//! settings, and so has `run()` in a module's `deploy()`.
 
 use crate::resource::shared::*;
 use std::time::Duration;
@@ -115,18 +116,18 @@ impl ScriptGuard {
     /// `reads_files` is true for a script such as a reload: its undo must run after the files have been restored. With
     /// `guards_access`, the undo runs as root and continues after a failure.
     pub fn build_undo(&self, run: &str, reads_files: bool, surround: impl Fn(&str) -> String) -> Undo {
-        let turn = if reads_files { ScriptTurn::Late } else { ScriptTurn::Early };
+        // An undo script runs `Early`, in the reverse order of the run, or `Late`, after all files have been restored.
+        let timing = if reads_files { ScriptTurn::Late } else { ScriptTurn::Early };
         let script = match self.undo.as_deref().map(str::trim) {
             None => return Undo::default(),
-            Some("true") => UndoScript::new(String::new(), turn),
+            // The shell command `true` says that there is nothing to take back.
+            Some("true") => UndoScript::new(String::new(), timing),
             Some(_) if self.runs_again() => UndoScript::new(format!("set -e +u\n{run}"), ScriptTurn::Late),
             Some(code) if self.guards_access => UndoScript::new(format!("set +eu\n{code}"), ScriptTurn::Late),
-            Some(code) => UndoScript::new(format!("set -e +u\n{}", surround(code)), turn),
+            Some(code) => UndoScript::new(format!("set -e +u\n{}", surround(code)), timing),
         };
-        Undo {
-            script: Some(script),
-            runs_again: self.runs_again(),
-            ..Undo::saves(run.contains("keep_for_undo").then_some(NodeState::KeptByScript))
-        }
+        // A script calls the shell function `keep_for_undo` to save the files and units that it is about to change.
+        let saved_state = run.contains("keep_for_undo").then_some(NodeState::KeptByScript);
+        Undo { script: Some(script), runs_again: self.runs_again(), ..Undo::saves(saved_state) }
     }
 }

@@ -53,10 +53,11 @@ struct HealthCheckAttributes {
 /// What a health check tests.
 #[derive(Clone, Debug)]
 pub enum HealthProbe {
+    /// A port, a path, a URL or a command.
     One(Probe),
     /// A script that prints web addresses.
     Urls(String),
-    /// A script that prints subjects with their results.
+    /// A script that checks several things itself, and prints the name and the result of each.
     Probes(String),
 }
 
@@ -97,7 +98,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 }
 
 impl HealthProbe {
-    /// Returns the shell line that runs the check and prints its results under `number`; see `collector/commands/health.sh`.
+    /// Returns the shell line that runs the check. `number` identifies the check in the output of the node.
     pub fn to_script(&self, number: usize) -> String {
         let (function, argument) = match self {
             HealthProbe::Urls(script) => ("health_urls", script.clone()),

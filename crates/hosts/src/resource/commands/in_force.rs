@@ -56,7 +56,7 @@ struct InForceAttributes {
 #[derive(Debug)]
 struct ExpectedValues(Vec<(String, String)>);
 
-/// The result of a read-only script.
+/// The result of the script `read`.
 #[derive(Fields)]
 pub struct InForceFact {
     /// Its exit status.
@@ -82,6 +82,7 @@ struct InForceResource {
 
 /// A value that the program does not use.
 struct ValueDifference {
+    /// `before` is the value that the program uses, and `after` the wanted value.
     attribute: AttributeDiff,
     /// Where the overriding setting is, such as a file and line. `None` if the program has just not applied its files.
     source: Option<String>,
@@ -124,6 +125,7 @@ impl Resource for InForceResource {
         vec![self.request()]
     }
 
+    /// The values are read again after a run only if a difference would fail that run.
     fn request_verification(&self) -> Option<FactRequest> {
         (self.attributes.warning.is_none() && self.attributes.consent.is_none()).then(|| self.request())
     }
@@ -137,20 +139,23 @@ impl Resource for InForceResource {
         if self.common.needs.iter().any(|need| effects.changed.contains(need)) {
             return Ok(Vec::new());
         }
+        // If `read` has failed, `verify` reports that.
         let differences = self.list_differences(facts).unwrap_or_default();
         let Some(repair) = self.find_repair(&differences) else { return Ok(Vec::new()) };
 
-        let guard = ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
+        let protection =
+            ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
         // A repair is usually a reload, so its undo must run after the files have been restored.
         let reads_files = true;
+        let keep_unwrapped = str::to_owned;
         let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
         Ok(vec![ResourceChange {
             title: format!("restore {}", self.name()),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(format!("(\nset +u\n{}\n)\n", self.prepend_values_variable(repair))),
             shown_code: Some(repair.to_owned()),
-            guards_access: guard.guards_access,
-            undo: guard.build_undo(repair, reads_files, str::to_owned),
+            guards_access: protection.guards_access,
+            undo: protection.build_undo(repair, reads_files, keep_unwrapped),
             ..ResourceChange::default()
         }])
     }
@@ -167,6 +172,7 @@ impl Resource for InForceResource {
                 return Some(LastingDifference { problem: add_place(self, problem), ..LastingDifference::default() });
             }
         };
+        // `warn` reports the differences of a resource with `warning`, and `compare` plans a repair that can help.
         if differences.is_empty() || warning.is_some() || self.find_repair(&differences).is_some() {
             return None;
         }
@@ -211,6 +217,7 @@ impl InForceResource {
         format!("values={}\n{script}", shell::quote(self.format_values().trim_end_matches('\n')))
     }
 
+    /// The wanted values as `read` prints them when nothing differs: name, tab, value, tab, and an empty source.
     fn format_values(&self) -> String {
         self.list_values().map(|(name, value)| format!("{name}\t{value}\t\n")).collect()
     }
@@ -266,6 +273,7 @@ impl ValueDifference {
             return before.iter().flat_map(|line| line.split('`').skip(1).step_by(2)).map(str::to_owned).collect();
         };
         let wanted = Some(wanted.as_str()).filter(|wanted| wanted.len() > 3);
+        // A name may have several words, of which the data may have only the first.
         [Some(name.as_str()), wanted, name.split(' ').next()].into_iter().flatten().map(str::to_owned).collect()
     }
 

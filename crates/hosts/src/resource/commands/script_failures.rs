@@ -3,13 +3,20 @@
 //! Debian 12's sh has no `pipefail`, and that option would also treat `grep` without a match as a failure. So the script is
 //! parsed, and checks are inserted around such commands without changing the line numbers. Conditions, the functions that
 //! conditions call, and scripts that cannot be parsed are left as they are.
+//!
+//! In this file, a "node" is a node of the syntax tree, not a host.
 
 use suil_base::core::{OrderBy, shell};
 use tree_sitter::{Node, Parser, Tree};
 
 /// The shell functions that the checks call. A command in a pipe runs in its own process, so it reports a failure to the
 /// script with SIGURG, which is harmless if the script has already ended.
-const FUNCTIONS: &str = concat!(
+///
+/// - `suil_stop STATUS` ends the script if `set -e` is on.
+/// - `suil_end_pipe` judges a command in a pipe. It accepts 0, 141 (the reader has closed the pipe), and 1 if
+///   `suil_asks` is `yes`, which marks a program such as `grep`.
+/// - `suil_fail TEXT STATUS` prints the failure and sends the signal.
+const CHECK_FUNCTIONS: &str = concat!(
     r#"suil_script=$(exec sh -c 'echo "$PPID"'); trap 'exit 1' URG; "#,
     r#"suil_stop() { case $- in *e*) exit "$1" ;; esac; return "$1"; }; "#,
     r#"suil_end_pipe() { set -- "$?"; case $1:$suil_asks:$- in 0:* | 141:* | 1:yes:*) ;; *:*:*e*) "#,
@@ -52,6 +59,7 @@ pub fn prepare_script(code: &str) -> String {
     let is_shell = interpreter.iter().any(|word| SHELLS.contains(&to_file_name(word)));
     let code = if is_shell { format!("set -e; {}", add_failure_checks(code)) } else { code.to_owned() };
 
+    // The interpreter reads the script from a pipe, as file 3, since the script may contain a secret.
     // All users can read the arguments of a process, but not its pipes.
     format!("printf '%s\\n' {} | {} /dev/fd/3 3<&0 </dev/null", shell::quote(&code), shell::join(interpreter))
 }
@@ -73,10 +81,12 @@ fn add_failure_checks(code: &str) -> String {
     let Some(tree) = may_hide_failure.then(|| parse_script(code)).flatten() else { return code.to_owned() };
     let nodes = list_nodes(tree.root_node());
 
-    let mut functions = Vec::from_iter(nodes.iter().copied().filter(|node| node.kind() == "function_definition"));
+    let mut unchecked_functions =
+        Vec::from_iter(nodes.iter().copied().filter(|node| node.kind() == "function_definition"));
     let mut script = CheckedScript { code, functions: Vec::new(), insertions: Vec::new() };
-    script.functions = functions.iter().filter_map(|function| script.find_name(*function)).collect();
+    script.functions = unchecked_functions.iter().filter_map(|function| script.find_name(*function)).collect();
 
+    // Visit all code that `set -e` applies to. `checked_calls` collects the names of the commands in that code.
     let mut blocks = vec![tree.root_node()];
     let mut checked_calls = Vec::new();
     while let Some(block) = blocks.pop() {
@@ -89,8 +99,9 @@ fn add_failure_checks(code: &str) -> String {
             let mentions = nodes.iter().filter(|node| node.kind() == "word" && Some(script.read(**node)) == name);
             mentions.count() == 1 + checked_calls.iter().filter(|call| Some(**call) == name).count()
         };
+        // Functions come last, when the calls outside them are known.
         if blocks.is_empty() {
-            let checked = functions.extract_if(.., has_only_checked_calls);
+            let checked = unchecked_functions.extract_if(.., has_only_checked_calls);
             blocks.extend(checked.filter_map(|function| function.child_by_field_name("body")));
         }
     }
@@ -168,6 +179,7 @@ impl<'a> CheckedScript<'a> {
     fn check_block<'tree>(&mut self, block: Node<'tree>) -> Vec<Node<'tree>> {
         let mut children = list_children(block);
         match block.kind() {
+            // The conditions of `if` and of loops are left out.
             "if_statement" | "elif_clause" => {
                 drop(children.drain(..children.iter().position(|child| child.kind() == "then").unwrap_or(0)))
             }
@@ -184,6 +196,7 @@ impl<'a> CheckedScript<'a> {
                 self.check_fetched_script(block);
                 return Vec::new();
             }
+            // All statements in these blocks are checked.
             "program"
             | "do_group"
             | "compound_statement"
@@ -195,6 +208,7 @@ impl<'a> CheckedScript<'a> {
             _ => return Vec::new(),
         }
 
+        // The script does not wait for a statement that `&` puts into the background.
         let is_waited_for = |statement: &Node<'_>| statement.next_sibling().is_none_or(|next| next.kind() != "&");
         let statements = children.into_iter().filter(|child| child.is_named()).filter(is_waited_for);
         statements.flat_map(|statement| self.check_statement(statement)).collect()
@@ -222,12 +236,15 @@ impl<'a> CheckedScript<'a> {
     /// Inserts checks into a chain such as `a | b && c`. Returns its last command, which may be a block.
     fn check_statement<'tree>(&mut self, statement: Node<'tree>) -> Option<Node<'tree>> {
         let links = list_links(statement);
+        // Split the chain at `&&` and `||`. A single command counts as a pipe, too.
         let pipes = Vec::from_iter(links.split_inclusive(|link| !["|", "|&"].contains(&link.operator)));
         let (last, earlier) = pipes.split_last()?;
+        // Only a here-document leaves an operator at the end. With `||` there, the script handles the failure itself.
         if links.last()?.operator == "||" {
             return None;
         }
 
+        // `set -e` ignores a failure before `&&`, so the check stops the script there, unless an `||` handles it.
         if links.iter().all(|link| link.operator != "||") {
             for (pipe, next) in earlier.iter().zip(pipes.iter().skip(1)) {
                 let (first, end) = (pipe.first()?, pipe.last()?);
@@ -243,6 +260,7 @@ impl<'a> CheckedScript<'a> {
         last.last().map(|link| link.node)
     }
 
+    /// True if `pipe` in `pipe && next` is a condition, whose failure only skips `next`.
     fn is_condition(&self, pipe: &[ChainLink<'_>], next: Node<'_>) -> bool {
         let is_consequence =
             next.kind() == "variable_assignment" || self.find_name(next).is_some_and(|name| JUMPS.contains(&name));
@@ -287,6 +305,7 @@ impl<'a> CheckedScript<'a> {
             let name = list_nodes(link.node)
                 .into_iter()
                 .find_map(|node| self.find_name(node).filter(|_| node.kind() == "command"));
+            // The program `yes` writes until its reader has ended, and then always fails.
             if name == Some("yes") {
                 continue;
             }
@@ -298,13 +317,14 @@ impl<'a> CheckedScript<'a> {
         }
     }
 
+    /// Returns the code with all insertions, after the functions that they call.
     fn finish(mut self) -> String {
         if self.insertions.is_empty() {
             return self.code.to_owned();
         }
         self.insertions.order_by_key(|(position, _)| *position);
 
-        let (mut checked, mut copied) = (FUNCTIONS.to_owned(), 0);
+        let (mut checked, mut copied) = (CHECK_FUNCTIONS.to_owned(), 0);
         for (position, text) in &self.insertions {
             checked.extend([self.code.get(copied..*position).unwrap_or_default(), text]);
             copied = *position;

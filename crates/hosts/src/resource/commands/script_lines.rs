@@ -11,7 +11,8 @@ const DISTURBED_WORDS: [&str; 4] = ["PIPESTATUS", "$_", "exec >", "exec 2>"];
 /// Returns a script that runs `setup` and then `code`, as `user`. `None` if the code has only one line, or cannot take marks.
 pub fn build_numbered_script(setup: &str, code: &str, user: Option<&str>) -> Option<String> {
     let lines = code.trim_end().lines().count();
-    if !(2..=MOST_LINES).contains(&lines) || DISTURBED_WORDS.iter().any(|word| code.contains(word)) {
+    let would_be_disturbed = DISTURBED_WORDS.iter().any(|word| code.contains(word));
+    if !(2..=MOST_LINES).contains(&lines) || would_be_disturbed {
         return None;
     }
 
@@ -40,14 +41,16 @@ impl FailedLines {
         Some((rest, FailedLines { first: first.parse().ok()?, last: last.parse().ok()? }))
     }
 
-    /// The place of the first line, if `code` is written line by line below the declaration of its resource.
+    /// Returns the place of the first failed line in the user's file, if `code` is written there line by line, below
+    /// the place where its resource is `declared`.
     pub fn find_place(self, code: &str, declared: Place) -> Option<Place> {
         let text = declared.file.text();
-        let written = Vec::from_iter((1..).zip(text.lines()).skip(declared.line as usize));
-        let wanted = Vec::from_iter(code.lines().map(str::trim));
+        let file_lines = Vec::from_iter((1..).zip(text.lines()).skip(declared.line as usize));
+        let code_lines = Vec::from_iter(code.lines().map(str::trim));
 
-        let is_code = |lines: &&[(u32, &str)]| lines.iter().map(|(_, line)| line.trim()).eq(wanted.iter().copied());
-        let (line, content) = *written.windows(wanted.len().max(1)).find(is_code)?.get(self.first.checked_sub(1)?)?;
+        let is_code = |lines: &&[(u32, &str)]| lines.iter().map(|(_, line)| line.trim()).eq(code_lines.iter().copied());
+        let code_in_file = file_lines.windows(code_lines.len().max(1)).find(is_code)?;
+        let (line, content) = *code_in_file.get(self.first.checked_sub(1)?)?;
         let indent = content.len() - content.trim_start().len();
         Some(Place { line, column: indent as u32 + 1, width: content.trim().chars().count() as u32, ..declared })
     }

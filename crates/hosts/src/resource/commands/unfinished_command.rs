@@ -1,6 +1,6 @@
 //! Detects a command that failed halfway, after it had already created the path in its `creates`.
 //!
-//! The node writes a note when such a command starts, and deletes the note when the command succeeds.
+//! The node writes a small file, the "note", when such a command starts, and deletes it when the command succeeds.
 
 use crate::resource::shared::node_memory::build_node_key;
 use crate::resource::shared::{FactRequest, Facts, Fields, OperationAttempts};
@@ -27,8 +27,11 @@ pub struct StartNote {
 impl StartNote {
     pub fn new(creates: &str, attempts: OperationAttempts) -> StartNote {
         let key = build_node_key(creates);
+        // After a loss of power, the note has no end time. The node then assumes that the command ran until its
+        // timeout.
         let minutes = attempts.timeout.map_or(DEFAULT_TIMEOUT_MINUTES, |timeout| timeout.as_secs().div_ceil(60));
         let request = FactRequest::typed::<UnfinishedFact>("unfinished", [key.as_str(), creates, &minutes.to_string()]);
+        // `outside_state`: the answer describes a failed run, so it is not stored with the facts of the node.
         StartNote { key, request: request.outside_state() }
     }
 
@@ -47,7 +50,7 @@ impl StartNote {
         shell::join(["is_unfinished_command", &self.key])
     }
 
-    /// Wraps `script` so that the node keeps the note while it runs.
+    /// Wraps `script` so that the node writes the note before it, and deletes the note if it succeeds.
     pub fn surround(&self, script: &str) -> String {
         format!("(\nnote_command_start {}\n{script})\n", self.key)
     }

@@ -69,6 +69,7 @@ impl TriggerRules for WaitResource {
         self.common.needs.iter().map(|on| ResourceTrigger { on: on.clone(), action: TriggerAction::Run }).collect()
     }
 
+    /// Returns the operation that waits. It is called when a resource in `needs` changes.
     fn fire(&self, _what: TriggerAction, _facts: &Facts, _own_changes: &[ResourceChange]) -> Option<ResourceChange> {
         let WaitCondition { probe, timeout } = &self.condition;
         let (key, value) = probe.describe();

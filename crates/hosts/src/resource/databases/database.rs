@@ -46,6 +46,7 @@ pub struct DatabaseAttributes {
 struct DatabaseFact {
     /// For PostgreSQL: the wanted extensions that the server lacks; may be empty.
     unavailable: Option<String>,
+    /// Contains `None` if the database does not exist.
     #[field(flatten)]
     settings: SqlRow<DatabaseSettings>,
 }
@@ -64,17 +65,18 @@ struct DatabaseSettings {
 struct ContentFact {
     /// A summary for messages, such as `3 tables`; empty if the database is empty.
     content: String,
-    /// For PostgreSQL: the statements that the database needs.
+    /// For PostgreSQL: the statements that must still run inside the database, such as `CREATE EXTENSION`.
     steps: Option<String>,
     /// For PostgreSQL: the users whose tables the wanted owner cannot alter; may be empty.
     others: Option<String>,
 }
 
-const POSTGRESQL: &str = include_str!("sql/postgresql-database.sql");
-const MARIADB: &str = include_str!("sql/mariadb-database.sql");
+const POSTGRESQL_CONTENT_QUERY: &str = include_str!("sql/postgresql-database.sql");
+const MARIADB_CONTENT_QUERY: &str = include_str!("sql/mariadb-database.sql");
 
-/// The owners of the tables in the current database, without those of the system and of extensions.
-const OTHER_OWNERS: &str = "FROM pg_class c JOIN pg_roles r ON r.oid = relowner JOIN pg_namespace n ON n.oid = relnamespace, pg_database \
+/// The end of a query for the owners of the tables in the current database, without the tables of the system and of
+/// extensions.
+const FROM_TABLE_OWNERS: &str = "FROM pg_class c JOIN pg_roles r ON r.oid = relowner JOIN pg_namespace n ON n.oid = relnamespace, pg_database \
     WHERE datname = current_database() AND relkind IN ('r', 'p') AND nspname !~ '^pg_' AND nspname <> 'information_schema' \
     AND NOT EXISTS (SELECT FROM pg_depend d WHERE d.classid = 'pg_class'::regclass AND d.objid = c.oid AND d.deptype = 'e')";
 
@@ -126,7 +128,7 @@ pub fn request_in_all_servers(id: &ResourceId) -> Option<Vec<FactRequest>> {
     (id.kind() == KIND.name).then(|| DatabaseServer::ALL.iter().filter_map(request_in).collect())
 }
 
-/// True if the answer to such a request says that the database exists.
+/// True if the answer to a request from [`request_in_all_servers`] says that the database exists.
 pub fn is_database_found(facts: &Facts, request: &FactRequest) -> bool {
     facts.read(request).is_ok_and(|fact: DatabaseFact| fact.settings.0.is_some())
 }
@@ -146,6 +148,7 @@ impl Resource for DatabaseResource {
         let server = self.attributes.server;
         let answer: SqlAnswer<DatabaseFact> = server.read_answer(self, &self.request(), facts, effects)?;
         let found = answer.known().and_then(|fact| fact.settings.0.as_ref());
+        // There is no change if the database should be absent, and is.
         let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(Vec::new()) };
         if self.attributes.ensure.is_absent() {
             return Ok(vec![self.remove(change, facts, effects)?]);
@@ -169,6 +172,7 @@ impl Resource for DatabaseResource {
             return Ok(Vec::new());
         }
 
+        // The node saves this type of state before the change, for an undo.
         let state_type = if server == DatabaseServer::MariaDb { "mariadb_database" } else { "postgresql_database" };
         let mut undo = Undo::saves([NodeState::Value(state_type, self.name().to_owned())]);
         if diff.text.is_some() {
@@ -214,7 +218,8 @@ fn normalize_name(name: &str) -> String {
     name.chars().filter(char::is_ascii_alphanumeric).map(|c| c.to_ascii_uppercase()).collect()
 }
 
-/// MariaDB lists `utf8` as `utf8mb3`, and puts the character set before a collation that fits several.
+/// MariaDB lists `utf8` as `utf8mb3`. A `uca…` collation fits several character sets, so MariaDB lists it with the
+/// character set in front, as in `utf8mb4_uca1400_ai_ci`.
 fn is_same_name(wanted: &str, found: &str) -> bool {
     let [wanted, found] = [wanted, found].map(|name| normalize_name(name).replace("UTF8MB3", "UTF8"));
     wanted == found || (wanted.starts_with("UCA") && found.ends_with(&wanted))
@@ -255,6 +260,7 @@ impl DatabaseResource {
     fn read_steps(&self, facts: &Facts, effects: &PlannedEffects) -> Result<String, Problem> {
         match self.attributes.server.read_answer(self, &self.request_content(), facts, effects)? {
             SqlAnswer::Known(ContentFact { steps, .. }) => Ok(steps.unwrap_or_default()),
+            // The database exists, so `Missing` means that it accepts no connections.
             SqlAnswer::Missing(_) if self.attributes.extensions.is_none() => Ok(String::new()),
             _ => Err(self.problem("it accepts no connections, so its extensions are unknown")),
         }
@@ -263,7 +269,7 @@ impl DatabaseResource {
     /// The encoding for a new database.
     fn encoding(&self) -> &str {
         let default = match (self.attributes.server, &self.attributes.collation) {
-            // The name of a collation begins with that of its character set.
+            // The name of a collation begins with the name of its character set, except for the `uca…` collations.
             (DatabaseServer::MariaDb, Some(collation)) if !collation.starts_with("uca") => {
                 collation.split('_').next().unwrap_or_default()
             }
@@ -302,17 +308,18 @@ UNION ALL SELECT unnest(ARRAY[
 
     /// Asks what the database contains, and which statements must run inside it.
     fn request_content(&self) -> FactRequest {
-        let (server, start) = (self.attributes.server, self.build_content_query());
+        let (server, with_clause) = (self.attributes.server, self.build_content_query());
         if server == DatabaseServer::MariaDb {
             let content = "GROUP_CONCAT(CONCAT(number, ' ', kind) ORDER BY kind DESC SEPARATOR ', ')";
-            let query =
-                format!("{start}SELECT CONCAT('content=', COALESCE({content}, '')) FROM content WHERE number > 0");
+            let query = format!(
+                "{with_clause}SELECT CONCAT('content=', COALESCE({content}, '')) FROM content WHERE number > 0"
+            );
             return server.request::<ContentFact>(server.main_database(), &query);
         }
         let query = format!(
-            "{start}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
+            "{with_clause}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
 'content=' || (SELECT coalesce(string_agg(number || ' ' || kind, ', ' ORDER BY kind DESC), '') FROM content WHERE number > 0),
-'others=' || (SELECT coalesce(string_agg(DISTINCT rolname, ', '), '') {OTHER_OWNERS} AND (rolsuper OR r.oid = datdba) AND rolname <> '{}')",
+'others=' || (SELECT coalesce(string_agg(DISTINCT rolname, ', '), '') {FROM_TABLE_OWNERS} AND (rolsuper OR r.oid = datdba) AND rolname <> '{}')",
             self.attributes.owner.as_deref().unwrap_or_default()
         );
         server.request::<ContentFact>(self.name(), &query)
@@ -322,10 +329,13 @@ UNION ALL SELECT unnest(ARRAY[
     fn build_content_query(&self) -> String {
         let DatabaseAttributes { server, owner, extensions, .. } = &self.attributes;
         if *server == DatabaseServer::MariaDb {
-            return fill_query(MARIADB, &[("name", quote_names([self.name()]))]);
+            return fill_query(MARIADB_CONTENT_QUERY, &[("name", quote_names([self.name()]))]);
         }
         let owner = quote_names([owner.as_deref().unwrap_or_default()]);
-        fill_query(POSTGRESQL, &[("extensions", quote_names(extensions.iter().flatten())), ("owner", owner)])
+        fill_query(
+            POSTGRESQL_CONTENT_QUERY,
+            &[("extensions", quote_names(extensions.iter().flatten())), ("owner", owner)],
+        )
     }
 
     fn build_mariadb_statements(&self) -> String {
@@ -340,6 +350,7 @@ UNION ALL SELECT unnest(ARRAY[
         statements
     }
 
+    /// In psql, `\gexec` runs each row of a query as a statement. So each statement runs only if it is needed.
     fn build_postgresql_statements(&self) -> String {
         let (name, encoding, collation) = (self.name(), self.encoding(), &self.attributes.collation);
         let owner = self.attributes.owner.as_ref().map(|owner| format!(" OWNER \"{owner}\"")).unwrap_or_default();
@@ -383,11 +394,11 @@ FROM pg_database WHERE datname = '{name}' AND pg_get_userbyid(datdba) <> '{owner
         }
 
         let diff = non_empty(&content).map(|content| ResourceDiff::of("content", Some(content), None));
-        let (action, undo) = (server.run(&self.build_removal()), Undo::never("the database is dropped"));
+        let (action, undo) = (server.run(&self.build_drop_statements()), Undo::never("the database is dropped"));
         Ok(ResourceChange { diff: diff.unwrap_or_default(), action, undo, ..change })
     }
 
-    fn build_removal(&self) -> String {
+    fn build_drop_statements(&self) -> String {
         let name = self.name();
         let check = if self.attributes.purge { String::new() } else { self.build_emptiness_check() };
         match self.attributes.server {

@@ -15,9 +15,10 @@ pub enum DatabaseServer {
     MariaDb,
 }
 
-/// The unit of the server that a database, a user or a grant is in. `None` for other resources.
+/// The systemd unit of the server that a database, a user or a grant is in. `None` for other resources.
 pub fn find_server_unit(resource: &dyn Resource) -> Option<String> {
     let query = resource.requests().into_iter().find(|request| request.kind == SQL_FACT)?;
+    // The first argument of a query is its server: `postgresql` or `mariadb`.
     Some(format!("{}.service", query.args.first()?))
 }
 
@@ -69,8 +70,10 @@ impl DatabaseServer {
         from.attribute_problem(key, &format!("does not exist in {}", self.title()))
     }
 
-    /// Runs statements that contain a password's verifier. Their sha256 is hidden, since it would reveal a weak password.
+    /// Like [`Self::run`], for statements that contain a verifier, which is the stored form of a password. The plan
+    /// hides their sha256, since it would let others guess a weak password.
     pub fn run_secret(self, statements: &str) -> OperationAction {
+        // The sha256 is replaced by a digest with a key. That needs a key which a later run has too.
         if secret_digest::has_lasting_key() {
             secret_digest::cover_sha256(&digest::sha256(statements.as_bytes()));
         }

@@ -25,6 +25,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::BY_CHANGE,
+    // A user who has left the data can be pruned. If `remove` refuses that, the plan gives the reason below.
     removal: Some(RemovalRule {
         build: build_removal,
         ..RemovalRule::by_ensure(
@@ -38,7 +39,8 @@ pub const KIND: ResourceKind = ResourceKind {
 const QUERY: &str = include_str!("sql/postgresql-user.sql");
 const SERVER: DatabaseServer = DatabaseServer::PostgreSql;
 
-/// The options of a role, besides the roles of PostgreSQL itself, such as `pg_monitor`.
+/// The options that `ALTER ROLE` sets. The attribute `options` may also have [`NO_LOGIN`], and built-in roles of
+/// PostgreSQL such as `pg_monitor`, which are granted to the user.
 const OPTIONS: &[&str] = &["superuser", "createdb", "createrole", "replication", "bypassrls"];
 
 /// The option that a role has if it may not log in.
@@ -72,6 +74,7 @@ struct MachineFact {
 }
 
 fn request_machine() -> FactRequest {
+    // The fact has no subject, so its argument is only a placeholder.
     FactRequest::typed::<MachineFact>("machine", ["-"])
 }
 
@@ -101,7 +104,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         return Err(from.problem("PostgreSQL keeps this name for itself").expected("expected another one"));
     }
     for option in attributes.list_options() {
-        if !OPTIONS.contains(&option) && option != NO_LOGIN && !option.starts_with("pg_") {
+        let is_known = OPTIONS.contains(&option) || option == NO_LOGIN || option.starts_with("pg_");
+        if !is_known {
             let expected = format!("expected {}, {NO_LOGIN}, or a role such as pg_monitor", OPTIONS.join(", "));
             return Err(from.problem(&format!("unknown option `{}`", option.escape_debug())).expected(expected));
         }
@@ -125,6 +129,7 @@ pub fn list_grants_of_owner(user: &dyn Resource, facts: &Facts) -> Vec<ResourceI
     role.owns.split_whitespace().flat_map(to_entries).collect()
 }
 
+/// Builds the absent user for an id that has left the data.
 fn build_removal(id: &ResourceId) -> BuiltResource {
     // Only users of MariaDB have a host.
     match id.name().rsplit_once('@') {
@@ -153,6 +158,7 @@ impl Resource for DatabaseUserResource {
         let answer: SqlAnswer<SqlRow<Role>> = SERVER.read_answer(self, &self.request(), facts, effects)?;
         let (found, new_role) = (answer.known().and_then(|row| row.0.as_ref()), Role::default());
         let role = found.unwrap_or(&new_role);
+        // There is no change if the user should be absent, and is.
         let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(Vec::new()) };
         if self.attributes.ensure.is_absent() {
             return Ok(vec![self.remove(change, role, effects)?]);
@@ -162,12 +168,13 @@ impl Resource for DatabaseUserResource {
         let old_options = role.list_options();
         let new_options = if role.is_first { role.list_options() } else { self.attributes.list_options() };
         if new_options != old_options {
-            self.check_takeover(&old_options, facts)?;
+            self.check_lost_options(&old_options, facts)?;
             let before = found.map(|_| join_options(&old_options));
             diff.add("options", before.as_deref(), Some(&join_options(&new_options)));
         }
-        let password = self.attributes.password.as_ref().filter(|password| force || !role.password.matches(password));
-        if password.is_some() {
+        let password_to_set =
+            self.attributes.password.as_ref().filter(|password| force || !role.password.matches(password));
+        if password_to_set.is_some() {
             diff.add("password", role.password.is_set().then_some("another one"), Some("the one in the data"));
         }
         if found.is_some() && diff.attributes.is_empty() {
@@ -175,7 +182,7 @@ impl Resource for DatabaseUserResource {
         }
 
         let statements = self.build_role_statements(&old_options, &new_options);
-        let action = match password {
+        let action = match password_to_set {
             Some(password) => SERVER.run_secret(&(statements + &self.build_password_change(password, facts)?)),
             None => SERVER.run(&statements),
         };
@@ -232,17 +239,18 @@ impl DatabaseUserResource {
     }
 
     /// Refuses to take options away from a role that suil has not managed before, unless `options` is set explicitly.
-    fn check_takeover(&self, found: &BTreeSet<&str>, facts: &Facts) -> Result<(), Problem> {
+    fn check_lost_options(&self, old_options: &BTreeSet<&str>, facts: &Facts) -> Result<(), Problem> {
         let is_managed = NodeMemory::read(facts).managed.contains(&self.id());
-        if self.attributes.options.is_some() || is_managed || found.is_empty() {
+        if self.attributes.options.is_some() || is_managed || old_options.is_empty() {
             return Ok(());
         }
-        let options = join_options(found);
+        let options = join_options(old_options);
         let problem = self.problem(&format!("it would lose its options {options}"));
         Err(problem.help(format!("write `options: [{options}]` to keep them, or `options: []`")))
     }
 
-    /// The statement compares the verifier itself, because the plan may have been made while the server was stopped.
+    /// Returns the statement that stores the verifier, which is the salted hash of the password. The statement compares
+    /// the verifier itself, because the plan may have been made while the server was stopped.
     fn build_password_change(&self, password: &str, facts: &Facts) -> Result<String, Problem> {
         let MachineFact { machine } = facts.require(self, &request_machine())?;
         let (name, verifier) = (self.name(), build_new_scram_verifier(password, &machine, self.name()));
@@ -252,25 +260,26 @@ impl DatabaseUserResource {
         ))
     }
 
-    /// The statements that create the role, and change its options from `found` to `options`.
-    fn build_role_statements(&self, found: &BTreeSet<&str>, options: &BTreeSet<&str>) -> String {
+    /// The statements that create the role, and change its options. In psql, `\gexec` runs each row of a query as a
+    /// statement.
+    fn build_role_statements(&self, old_options: &BTreeSet<&str>, new_options: &BTreeSet<&str>) -> String {
         let name = self.name();
         let mut statements = format!(
             "SELECT 'CREATE ROLE \"{name}\" LOGIN' WHERE NOT EXISTS (SELECT FROM pg_roles WHERE rolname = '{name}') \\gexec\n"
         );
-        if options == found {
+        if new_options == old_options {
             return statements;
         }
 
-        let to_keyword = |option: &&str| format!("{}{option}", if options.contains(option) { "" } else { "no" });
+        let to_keyword = |option: &&str| format!("{}{option}", if new_options.contains(option) { "" } else { "no" });
         let keywords = Vec::from_iter(OPTIONS.iter().map(to_keyword)).join(" ").to_uppercase();
-        let login = if options.contains(NO_LOGIN) { "NOLOGIN" } else { "LOGIN" };
+        let login = if new_options.contains(NO_LOGIN) { "NOLOGIN" } else { "LOGIN" };
         let _ = writeln!(statements, "ALTER ROLE \"{name}\" {login} {keywords};");
-        for role in options.difference(found).filter(|option| option.starts_with("pg_")) {
-            let _ = writeln!(statements, "GRANT \"{role}\" TO \"{name}\";");
+        for built_in_role in new_options.difference(old_options).filter(|option| option.starts_with("pg_")) {
+            let _ = writeln!(statements, "GRANT \"{built_in_role}\" TO \"{name}\";");
         }
-        for role in found.difference(options).filter(|option| option.starts_with("pg_")) {
-            let _ = writeln!(statements, "REVOKE \"{role}\" FROM \"{name}\";");
+        for built_in_role in old_options.difference(new_options).filter(|option| option.starts_with("pg_")) {
+            let _ = writeln!(statements, "REVOKE \"{built_in_role}\" FROM \"{name}\";");
         }
         statements
     }
@@ -279,6 +288,7 @@ impl DatabaseUserResource {
     /// the role has there.
     fn remove(&self, change: ResourceChange, role: &Role, effects: &PlannedEffects) -> Result<ResourceChange, Problem> {
         let (name, main, used_in) = (self.name(), SERVER.main_database(), &role.used_in);
+        // If the plan changes a database first, that may give it another owner or remove it.
         let is_changed = |database: &&str| effects.changed.contains(&ResourceId::new("database", database));
         if let Some(owned) = role.owns.split_whitespace().find(|database| !is_changed(database)) {
             let problem = self.problem(&format!("it is not removed, because the database `{owned}` belongs to it"));

@@ -1,4 +1,9 @@
-//! `grant`: the rights of a user on a database, a schema or a table. The SQL is in [`postgresql_grant`] and [`mariadb_grant`].
+//! `grant`: the rights of a user on a database, a schema or a table. The SQL is in [`postgresql_grant`] and
+//! [`mariadb_grant`]. Their query returns the "steps": the `GRANT` and `REVOKE` statements that are still needed.
+//!
+//! The node records each grant as two entries, so that suil can revoke it after it has left the data. All grants of a
+//! user in a database share the entry `USER on DATABASE`. The "scope entry" names exactly what the grant is `on`, such
+//! as `USER on DATABASE.SCHEMA` or `USER on DATABASE.*`.
 
 use super::database::DatabaseResource;
 use super::database_server::DatabaseServer;
@@ -44,6 +49,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(GrantResource { common: from.common(from.name)?, grant }))
 }
 
+/// Builds the absent grant for one of the two entries.
 fn build_removal(id: &ResourceId) -> BuiltResource {
     let (to, on) = id.name().split_once(ON).unwrap_or_default();
     let on = on.strip_suffix(WHOLE_DATABASE).unwrap_or(on);
@@ -82,6 +88,7 @@ impl Resource for GrantResource {
         }
 
         let mut diff = ResourceDiff { text: show_steps(&fact.steps), ..ResourceDiff::default() };
+        // The steps are not known before an earlier operation has run, so the plan shows the declared rights.
         if fact.steps.is_empty() && ensure.is_present() {
             diff.add("rights", None, Some(&rights.join(", ")));
         }
@@ -95,8 +102,9 @@ impl Resource for GrantResource {
             DatabaseServer::MariaDb => NodeState::Value("mariadb_user", to.clone()),
         };
         let verb = answer.choose_verb(fact.granted == SqlFlag::True);
-        let revokes = fact.steps.split_whitespace().any(|word| word == "REVOKE");
-        let lost_rights = revokes.then(|| Revocation::new(format!("the old rights of database user `{to}` on `{on}`")));
+        let has_revoke_step = fact.steps.split_whitespace().any(|word| word == "REVOKE");
+        let lost_rights =
+            has_revoke_step.then(|| Revocation::new(format!("the old rights of database user `{to}` on `{on}`")));
         Ok(vec![ResourceChange {
             verb: if ensure.is_present() { verb } else { OperationVerb::Remove },
             title: self.describe(),
@@ -123,11 +131,14 @@ impl Resource for GrantResource {
 impl ScopeRules for GrantResource {
     fn scope_entry(&self) -> Option<ResourceId> {
         let GrantAttributes { on, to, ensure, .. } = &self.grant.attributes;
-        (ensure.is_present() || self.grant.spared.is_some()).then(|| to_scope_entry(to, on))
+        let removes_scope_entry = self.grant.spared.is_some();
+        (ensure.is_present() || removes_scope_entry).then(|| to_scope_entry(to, on))
     }
 
+    /// For the removal of a scope entry: returns the same removal, but it spares the rights that the user's remaining
+    /// grants in this database give.
     fn spare_declared(&self, declared: &[(&str, &Arc<dyn Resource>)]) -> Option<Arc<dyn Resource>> {
-        // Removing the entry for the whole database revokes all rights, so there is nothing to spare.
+        // The shared entry is removed only with the user's last grant in the database, so there is nothing to spare.
         let entry = self.list_entry();
         if entry == self.id() {
             return None;
@@ -161,7 +172,8 @@ impl GrantResource {
         }
     }
 
-    /// Returns what the grant expects from earlier operations. With such a note, it is planned even if nothing differs yet.
+    /// Returns what the grant expects from earlier operations, as a line for the plan. A grant with such a precondition
+    /// is planned even if nothing differs yet.
     fn find_precondition(
         &self,
         answer: &SqlAnswer<GrantFact>,
@@ -170,6 +182,8 @@ impl GrantResource {
         let Grant { attributes, database, table, .. } = &self.grant;
         match answer {
             _ if attributes.server == DatabaseServer::MariaDb => answer.find_precondition(self, effects),
+            // Rights on future tables are set for each role that can create tables. `settled` has the resources that
+            // the plan changes earlier, and one of them may add such a role.
             SqlAnswer::Known(_) if attributes.ensure.is_present() && table.is_empty() => {
                 let creator = effects.settled.iter().find(|earlier| lets_others_make_tables(&***earlier, database));
                 let note = creator.map(|creator| format!("covers the tables that `{}` lets others make", creator.id()));
@@ -178,7 +192,7 @@ impl GrantResource {
             SqlAnswer::Missing(reason) if attributes.ensure.is_present() => {
                 expect_creation(self, reason, Some(database), effects).map(Some)
             }
-            // A new database gives everyone some rights.
+            // A new database gives everyone some rights, so even an absent grant is planned if the plan creates it.
             SqlAnswer::Missing(reason) if attributes.to == EVERYONE => {
                 Ok(expect_creation(self, reason, Some(database), effects).ok())
             }
@@ -190,10 +204,12 @@ impl GrantResource {
     fn check_nothing_is_missing(&self, fact: &GrantFact, effects: &PlannedEffects) -> Result<(), Problem> {
         let (GrantAttributes { server, on, to, .. }, database) = (&self.grant.attributes, &self.grant.database);
         if fact.missing_user.is_some() && !effects.changed.contains(&ResourceId::new("database_user", to)) {
+            // For MariaDB, `shop@%` becomes the arguments `"shop", host = "%"`.
             let arguments = to.replace('@', "\", host = \"");
             let problem = self.problem(&format!("{} has no user `{to}`", server.title()));
             return Err(problem.help(format!("declare `database_user(\"{arguments}\", …)` before this resource")));
         }
+        // This is about a schema or a table. `find_precondition` handles a missing database.
         if fact.missing_object.is_some() && on != database {
             let help = format!("create it first, or grant the rights on `{database}`, with all that is added later");
             return Err(self.problem(&format!("`{on}` does not exist")).help(help));
@@ -203,6 +219,7 @@ impl GrantResource {
 
     /// The users who may connect only because everyone may, and to whom the data gives no right of their own.
     fn list_shut_out(&self, fact: &GrantFact, effects: &PlannedEffects) -> Option<String> {
+        // The node reports them for a grant that takes the right to connect from everyone.
         let mut users = fact.shut_out.clone()?;
         for other in effects.declared.iter().filter_map(|resource| resource.downcast::<GrantResource>()) {
             if other.is_wanted() && other.grant.database == self.grant.database {

@@ -32,7 +32,7 @@ pub enum Right {
 
 #[derive(Default, Fields)]
 pub struct GrantFact {
-    /// The statements that the grant needs.
+    /// The `GRANT` and `REVOKE` statements that must still run; empty if the rights are as wanted.
     pub steps: String,
     /// Whether the user has any right there already.
     pub granted: SqlFlag,
@@ -46,6 +46,7 @@ pub struct GrantFact {
     pub shut_out: Option<Vec<String>>,
 }
 
+/// A boolean as SQL prints it.
 #[derive(Clone, Copy, PartialEq, Eq, Default, Choice)]
 pub enum SqlFlag {
     #[default]

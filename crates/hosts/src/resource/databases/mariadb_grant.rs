@@ -19,6 +19,7 @@ const DEFINE_PROGRAMS: &[&str] = &["ALTER ROUTINE", "CREATE ROUTINE", "EVENT", "
 const DATABASE_ONLY: &[&str] =
     &["ALTER ROUTINE", "CREATE ROUTINE", "CREATE TEMPORARY TABLES", "EVENT", "EXECUTE", "LOCK TABLES"];
 
+/// Checks the attributes, and adds the default host to `to`.
 pub fn check_grant(from: &ResourceAttributes<'_>, mut attributes: GrantAttributes) -> Result<Grant, Problem> {
     let (on, (user, host)) = (&attributes.on, split_account(&attributes.to));
     check_sql_name(from, "`to`", user)?;
@@ -47,7 +48,7 @@ fn split_account(to: &str) -> (&str, &str) {
 
 pub fn request(grant: &Grant) -> FactRequest {
     let (user, host) = split_account(&grant.attributes.to);
-    // The node's shell replaces the separator by a line end.
+    // The steps are separated by the byte 1, which the node's shell replaces by a line end. `turn` is their order.
     let query = format!(
         "{}SELECT CONCAT('steps=', COALESCE((SELECT GROUP_CONCAT(step ORDER BY turn, step SEPARATOR x'01') FROM steps), '')),
 CONCAT('granted=', IF(EXISTS (SELECT privilege FROM granted), 'true', 'false')),
@@ -70,11 +71,12 @@ fn build_query(grant: &Grant) -> String {
         Right::Read => READ.to_vec(),
         Right::Write => [READ, WRITE].concat(),
         Right::All => [READ, WRITE, DEFINE_TABLES, DEFINE_PROGRAMS].concat(),
+        // `check_grant` has refused these rights, which only PostgreSQL has.
         Right::Connect | Right::Create => Vec::new(),
     });
     let privileges =
         BTreeSet::from_iter(privileges.filter(|name| grant.table.is_empty() || !DATABASE_ONLY.contains(name)));
-    let list = quote_names(&privileges);
+    let quoted_privileges = quote_names(&privileges);
 
     let wanted = match grant.attributes.ensure {
         Ensure::Present => privileges.iter().map(|name| format!("SELECT '{name}'")).collect::<Vec<_>>().join(" UNION "),
@@ -83,19 +85,20 @@ fn build_query(grant: &Grant) -> String {
     // Only the right `all` includes `DROP`.
     let wants_all = privileges.contains("DROP");
     let revoke_condition = match (grant.attributes.ensure, privileges.is_empty()) {
-        // Later versions have further privileges, which belong to `all`.
+        // Nothing is revoked, since later versions of MariaDB have further privileges, which belong to `all`.
         (Ensure::Present, _) if wants_all => "FALSE".to_owned(),
-        (Ensure::Present, _) => format!("privilege NOT IN ({list})"),
+        (Ensure::Present, _) => format!("privilege NOT IN ({quoted_privileges})"),
         (Ensure::Absent, true) => "TRUE".to_owned(),
-        (Ensure::Absent, false) => format!("privilege IN ({list})"),
+        (Ensure::Absent, false) => format!("privilege IN ({quoted_privileges})"),
     };
-    // When a grant has left the data, the rights on the tables or the database of still declared grants are kept.
+    // When a grant has left the data, the rights of the remaining grants are kept. The column `place` has the table of
+    // a privilege, or '' for the whole database.
     let spare = |sql, remaining_grant: &GrantAttributes| {
         format!("{sql} AND place <> '{}'", remaining_grant.list_inner_parts().concat())
     };
     let revoke_condition = grant.spared.iter().flatten().fold(revoke_condition, spare);
 
-    // In a grant on a whole database, `_` matches any character.
+    // In a grant on a whole database, `_` matches any character, so it is escaped there.
     let escape = if grant.table.is_empty() { "\\\\_" } else { "_" };
     let pattern = grant.database.replace('_', escape);
     let quoted_table = if grant.table.is_empty() { "*".to_owned() } else { format!("`{}`", grant.table) };

@@ -28,7 +28,7 @@ const MOST_NAMED_OBJECTS: usize = 10;
 /// The columns of [`QUERY`].
 #[derive(Default, Fields)]
 struct LoginFact {
-    /// The ways to log in, each as `PLUGIN:DIGEST`, separated by spaces.
+    /// The ways to log in, each as `PLUGIN:DIGEST`, separated by spaces. DIGEST is the sha256 of the verifier.
     hash: String,
     /// `tls` or empty.
     options: String,
@@ -38,9 +38,9 @@ impl LoginFact {
     /// The ways in which a user may log in: plugins, each with the digest of its verifier.
     fn list_logins(&self) -> BTreeSet<(&str, &str)> {
         // MariaDB gives root this verifier, which no password has.
-        let nobody = digest::sha256(b"invalid");
+        let digest_without_password = digest::sha256(b"invalid");
         let logins = self.hash.split_whitespace().filter_map(|login| login.split_once(':'));
-        logins.filter(|(_, digest)| *digest != nobody).collect()
+        logins.filter(|(_, digest)| *digest != digest_without_password).collect()
     }
 
     fn describe(&self) -> String {
@@ -74,6 +74,7 @@ impl std::fmt::Debug for MariaDbUser {
 /// Builds a `database_user` whose server is MariaDB.
 pub fn build(from: &ResourceAttributes<'_>, mut attributes: DatabaseUserAttributes) -> BuiltResource {
     let host = attributes.host.get_or_insert_with(|| LOCALHOST.to_owned()).clone();
+    // An empty password counts as none.
     attributes.password.take_if(|password| password.is_empty());
     check_sql_name(from, "the name", from.name)?;
     check_host(from, &host)?;
@@ -97,7 +98,7 @@ pub fn build(from: &ResourceAttributes<'_>, mut attributes: DatabaseUserAttribut
     }
 
     let is_local = host.eq_ignore_ascii_case(LOCALHOST);
-    // suil itself logs in as this user.
+    // suil itself logs in as root@localhost, so that user always keeps the socket login.
     if present && from.name == "root" && is_local {
         if options.contains(TLS) {
             return Err(from
@@ -144,7 +145,7 @@ impl Resource for MariaDbUser {
             diff.add("password", has_other.then_some("another one"), Some("the one in the data"));
         }
         // For a new user, the plan shows the login only if it is more than a password.
-        let (before, after) = (found.map(LoginFact::describe), self.to_fact().describe());
+        let (before, after) = (found.map(LoginFact::describe), self.to_wanted_fact().describe());
         if before.as_deref().unwrap_or("password") != after {
             diff.add("login", before.as_deref(), Some(&after));
         }
@@ -157,7 +158,7 @@ impl Resource for MariaDbUser {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        facts.put(&self.request(), &SqlRow(self.attributes.ensure.is_present().then(|| self.to_fact())));
+        facts.put(&self.request(), &SqlRow(self.attributes.ensure.is_present().then(|| self.to_wanted_fact())));
     }
 }
 
@@ -179,6 +180,7 @@ impl MariaDbUser {
     fn remove(&self, facts: &Facts, effects: &PlannedEffects) -> Result<Option<ResourceChange>, Problem> {
         let answer: SqlAnswer<SqlRow<DefinerFact>> = SERVER.read_answer(self, &self.request(), facts, effects)?;
         let found = answer.known().and_then(|row| row.0.as_ref());
+        // There is no change if the user is already gone.
         let Some(change) = answer.begin_change(self, found.is_some(), effects)? else { return Ok(None) };
         if let Some(definer) = found {
             self.check_nothing_depends(definer, effects)?;
@@ -193,9 +195,11 @@ impl MariaDbUser {
         Undo::saves([NodeState::Value("mariadb_user", self.name().to_owned())])
     }
 
-    /// Refuses to remove the definer of a view, trigger, routine or event, unless the plan also removes its database.
+    /// Refuses to remove a user with whose rights a view, trigger, routine or event runs, unless the plan also removes
+    /// the database of that object. MariaDB calls such a user the definer.
     fn check_nothing_depends(&self, found: &DefinerFact, effects: &PlannedEffects) -> Result<(), Problem> {
         let removed = effects.declared.iter().filter(|other| other.kind() == "database" && !other.is_wanted());
+        // An object is listed as `view DATABASE.NAME`.
         let removed: Vec<String> = removed.map(|database| format!(" {}.", database.name())).collect();
         let stays = |object: &&str| !object.is_empty() && !removed.iter().any(|database| object.contains(database));
         let staying: Vec<&str> = found.defines.split(", ").filter(stays).take(MOST_NAMED_OBJECTS).collect();
@@ -217,6 +221,7 @@ impl MariaDbUser {
     fn list_lost_logins(&self, found: &BTreeSet<(&str, &str)>) -> Vec<Revocation> {
         let passwords = self.attributes.password.iter();
         let verifiers = passwords.flat_map(|text| [build_native_verifier(text), build_ed25519_verifier(text)]);
+        // An empty verifier belongs to a login without a password, so no password is lost with it.
         let still_valid =
             BTreeSet::from_iter(verifiers.chain([String::new()]).map(|text| digest::sha256(text.as_bytes())));
 
@@ -234,8 +239,9 @@ impl MariaDbUser {
     fn has_password(&self, found: &BTreeSet<(&str, &str)>) -> bool {
         let Some(password) = &self.attributes.password else { return false };
         let has = |plugin: &str, verifier: String| found.contains(&(plugin, &*digest::sha256(verifier.as_bytes())));
+        let accepts_native = !self.attributes.has_option(ED25519);
         has(ED25519, build_ed25519_verifier(password))
-            || !self.attributes.has_option(ED25519) && has(NATIVE, build_native_verifier(password))
+            || (accepts_native && has(NATIVE, build_native_verifier(password)))
     }
 
     /// The wanted ways to log in: plugins, each with its verifier. The socket has an empty one.
@@ -249,7 +255,7 @@ impl MariaDbUser {
     }
 
     /// What the server reports about the user after the change.
-    fn to_fact(&self) -> LoginFact {
+    fn to_wanted_fact(&self) -> LoginFact {
         let logins = self.list_wanted_logins().into_iter();
         let logins = logins.map(|(plugin, verifier)| format!("{plugin}:{}", digest::sha256(verifier.as_bytes())));
         let options = if self.attributes.has_option(TLS) { TLS } else { "" };

@@ -17,16 +17,16 @@ const MOST_ROUNDS: u32 = 1_000_000;
 /// The start of a verifier: `SCRAM-SHA-256$ROUNDS:SALT`.
 const SCRAM: &str = "SCRAM-SHA-256$";
 
-/// Returns PostgreSQL's verifier for a password.
+/// Returns PostgreSQL's verifier for a password, as RFC 5802 defines it.
 pub fn build_scram_verifier(password: &str, salt: &[u8], rounds: u32) -> String {
     // Like PostgreSQL, use the bytes of a password that cannot be normalized.
     let normal = stringprep::saslprep(password);
     let password = normal.as_deref().unwrap_or(password);
     let salted = pbkdf2::pbkdf2_hmac_array::<Sha256, 32>(password.as_bytes(), salt, rounds);
-    let stored = Sha256::digest(sign(&salted, b"Client Key"));
-    let server = sign(&salted, b"Server Key");
-    let [salt, stored, server] = [salt, &stored, &server].map(|bytes| STANDARD.encode(bytes));
-    format!("{SCRAM}{rounds}:{salt}${stored}:{server}")
+    let stored_key = Sha256::digest(sign(&salted, b"Client Key"));
+    let server_key = sign(&salted, b"Server Key");
+    let [salt, stored_key, server_key] = [salt, &stored_key, &server_key].map(|bytes| STANDARD.encode(bytes));
+    format!("{SCRAM}{rounds}:{salt}${stored_key}:{server_key}")
 }
 
 fn sign(key: &[u8], text: &[u8]) -> Vec<u8> {
@@ -46,7 +46,7 @@ pub fn build_new_scram_verifier(password: &str, machine: &str, role: &str) -> St
 /// The password of a role, as `postgresql-user.sql` reports it. The verifier itself never leaves the server.
 #[derive(Default, Fields)]
 pub struct StoredPassword {
-    /// The start of the verifier, with the salt.
+    /// Not a hash, but the start of the verifier: `SCRAM-SHA-256$ROUNDS:SALT`.
     hash: String,
     /// The sha256 of the verifier; empty if the role has no password.
     #[field(name = "password")]
@@ -63,6 +63,7 @@ impl StoredPassword {
         !self.digest.is_empty()
     }
 
+    /// True if `password`, with the stored salt and rounds, gives the stored verifier.
     pub fn matches(&self, password: &str) -> bool {
         let parts = self.hash.strip_prefix(SCRAM).and_then(|rest| rest.split_once(':'));
         let Some((rounds, salt)) = parts else { return false };

@@ -7,6 +7,7 @@ use crate::resource::shared::*;
 use std::collections::BTreeSet;
 
 const SERVER: DatabaseServer = DatabaseServer::PostgreSql;
+/// A further column: the users who can no longer connect if everyone loses that right.
 const SHUT_OUT: &str = include_str!("sql/postgresql-shut-out.sql");
 const QUERY: &str = include_str!("sql/postgresql-grant.sql");
 
@@ -33,23 +34,31 @@ pub fn check_grant(from: &ResourceAttributes<'_>, mut attributes: GrantAttribute
             .attribute_problem("on", &format!("is `{}`", on.escape_debug()))
             .expected("expected `database`, `database.schema` or `database.schema.table`"));
     }
+    // The schema and the table may be empty, but the database may not.
     for name in [&database, &schema, &table].into_iter().filter(|name| !name.is_empty() || **name == database) {
         check_sql_name(from, "`on`", name)?;
     }
     attributes.check_rights(from, Right::ALL)?;
 
+    // `DATABASE..TABLE` has an empty schema, which means all schemas.
     attributes.on = on.replace("..", ".");
     Ok(Grant { attributes, database, schema, table, spared: None })
 }
 
 pub fn request(grant: &Grant) -> FactRequest {
+    let table_rank = 3;
+    let target_rank = if grant.table.is_empty() { find_rank(grant) } else { table_rank };
+    let shut_out_column =
+        if grant.attributes.to == EVERYONE { format!(", {}", fill_query(SHUT_OUT, &[])) } else { String::new() };
+
+    // `role` and `part` are `missing` if the role, or the schema or table in `on`, does not exist.
     let query = format!(
         "{}SELECT 'steps=' || (SELECT coalesce(string_agg(step, E'\\n' ORDER BY rank, step), '') FROM steps),
 'granted=' || EXISTS (SELECT FROM granted g WHERE g.kind <> 'd'), 'role=' || CASE WHEN id < 0 THEN 'missing' ELSE '' END,
 'part=' || CASE WHEN EXISTS (SELECT FROM things WHERE rank = {}) THEN '' ELSE 'missing' END{} FROM who",
         build_query(grant),
-        if grant.table.is_empty() { find_rank(grant) } else { 3 },
-        if grant.attributes.to == EVERYONE { format!(", {}", fill_query(SHUT_OUT, &[])) } else { String::new() }
+        target_rank,
+        shut_out_column
     );
     SERVER.request::<GrantFact>(&grant.database, &query)
 }
@@ -67,10 +76,12 @@ fn find_rank(grant: &Grant) -> usize {
 
 fn build_query(grant: &Grant) -> String {
     let privileges = format_privileges(&grant.attributes);
-    // `excess` is the condition that selects the privileges to revoke.
+    // Only the right `all` includes `TRUNCATE`.
+    let wants_all = privileges.contains("TRUNCATE");
+    // `excess` is the condition that selects the privileges to revoke. In the query, `g` is a granted privilege.
     let excess = match (grant.attributes.ensure, grant.attributes.rights.is_empty()) {
         // MAINTAIN came with version 17, and belongs to `all`.
-        (Ensure::Present, _) if privileges.contains("TRUNCATE") => {
+        (Ensure::Present, _) if wants_all => {
             format!("(g.kind, g.privilege) NOT IN ({privileges}, ('r', 'MAINTAIN'))")
         }
         (Ensure::Present, _) => format!("(g.kind, g.privilege) NOT IN ({privileges})"),
@@ -78,9 +89,11 @@ fn build_query(grant: &Grant) -> String {
         (Ensure::Absent, false) => format!("(g.kind, g.privilege) IN ({privileges})"),
     };
 
+    // When a grant has left the data, the rights of the remaining grants are kept. `later_excess` is the same condition
+    // for the default privileges, which apply to objects that are created later.
     let spared = grant.spared.iter().flatten();
-    let later_excess = spared.clone().fold(excess.clone(), |sql, scope| sql + &spare_later_rights(scope));
-    let excess = spared.fold(excess, |sql, scope| sql + &spare_rights(scope));
+    let later_excess = spared.clone().fold(excess.clone(), |sql, remaining| sql + &spare_default_privileges(remaining));
+    let excess = spared.fold(excess, |sql, remaining| sql + &spare_rights(remaining));
 
     let values = [
         ("role", quote_names([&grant.attributes.to])),
@@ -110,21 +123,23 @@ fn format_privileges(attributes: &GrantAttributes) -> String {
     Vec::from_iter(rows).join(", ")
 }
 
-/// Returns a condition that keeps the privileges of the grant `scope` from being revoked, also on its schema and database.
-fn spare_rights(scope: &GrantAttributes) -> String {
-    let place = match scope.list_inner_parts().as_slice() {
+/// Returns a condition that keeps the privileges of a `remaining` grant from being revoked, also on its schema and
+/// database.
+fn spare_rights(remaining: &GrantAttributes) -> String {
+    let is_covered = match remaining.list_inner_parts().as_slice() {
         [] => "true".to_owned(),
         [schema] => format!("g.kind = 'd' OR starts_with(g.name || '.', quote_ident('{schema}') || '.')"),
         [schema, table, ..] => {
             format!("g.kind = 'd' OR g.name IN (quote_ident('{schema}'), format('%I.%I', '{schema}', '{table}'))")
         }
     };
-    format!(" AND NOT ((g.kind, g.privilege) IN ({}) AND ({place}))", format_privileges(scope))
+    format!(" AND NOT ((g.kind, g.privilege) IN ({}) AND ({is_covered}))", format_privileges(remaining))
 }
 
-/// Returns a condition that keeps the default privileges of `scope`, which apply to objects that are created later.
-fn spare_later_rights(scope: &GrantAttributes) -> String {
-    match scope.list_inner_parts().as_slice() {
+/// Returns a condition that keeps the default privileges of a `remaining` grant. The column `place` is
+/// ` IN SCHEMA name`, or empty for the whole database. A grant on one table has no default privileges.
+fn spare_default_privileges(remaining: &GrantAttributes) -> String {
+    match remaining.list_inner_parts().as_slice() {
         [] => " AND g.place <> ''".to_owned(),
         [schema] => format!(" AND g.place <> ' IN SCHEMA ' || quote_ident('{schema}')"),
         _ => String::new(),

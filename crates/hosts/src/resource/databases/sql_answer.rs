@@ -57,7 +57,7 @@ impl<T: Fields> Fields for SqlRow<T> {
     }
 }
 
-/// The state of a database, a user or a grant. Each `String` is a reason for the plan to show.
+/// What the plan knows about a database, a user or a grant. Each `String` is a reason for the plan to show.
 pub enum SqlAnswer<T> {
     Known(T),
     /// It does not exist, because its server or database does not.
@@ -87,11 +87,14 @@ impl DatabaseServer {
         }
 
         let title = self.title();
+        // A change of a service may start the server, and so may a command.
         let may_start = |id: &ResourceId| matches!(id.footprint().reach, Reach::Unit(_) | Reach::Program);
         match facts.require(resource, request)? {
+            // The same fact is read again, now for its columns.
             QueryState::Answered => facts.require(resource, request).map(SqlAnswer::Known),
             QueryState::NoServer => Ok(SqlAnswer::Missing(format!("the node has no {title}"))),
             QueryState::NoDatabase => {
+                // The arguments are the server, the database and the query.
                 let database = request.args.get(1).map(String::as_str).unwrap_or_default();
                 Ok(SqlAnswer::Missing(format!("{title} has no database `{database}`")))
             }
@@ -117,7 +120,8 @@ impl<T> SqlAnswer<T> {
         if let SqlAnswer::Known(columns) = self { Some(columns) } else { None }
     }
 
-    /// Returns what a change expects from earlier operations, such as that they install the server.
+    /// Returns what a change expects from earlier operations, such as that they install the server, as a line for the
+    /// plan.
     pub fn find_precondition(
         &self,
         resource: &dyn Resource,
@@ -147,6 +151,7 @@ impl<T> SqlAnswer<T> {
     ) -> Result<Option<ResourceChange>, Problem> {
         let judged_then = self.find_precondition(resource, effects)?;
         let (verb, word) = match (self.choose_verb(is_found), resource.is_wanted()) {
+            // `Create` means here that the object is known not to exist.
             (OperationVerb::Create, true) => (OperationVerb::Create, "create"),
             (OperationVerb::Create, false) => return Ok(None),
             (_, true) => (OperationVerb::Change, "change"),
@@ -157,15 +162,16 @@ impl<T> SqlAnswer<T> {
     }
 }
 
-/// Handles a missing server or database: returns a note if an earlier operation may create it, or else a problem.
+/// Handles a missing server or database: returns a line for the plan if an earlier operation may create it, or else a
+/// problem.
 pub fn expect_creation(
     resource: &dyn Resource,
     reason: &str,
     database: Option<&str>,
     effects: &PlannedEffects,
 ) -> Result<ChangeNote, Problem> {
-    let comes = |name: &str| effects.changed.contains(&ResourceId::new("database", name));
-    if effects.any_package() || database.is_some_and(comes) {
+    let is_planned = |name: &str| effects.changed.contains(&ResourceId::new("database", name));
+    if effects.any_package() || database.is_some_and(is_planned) {
         return Ok(ChangeNote::Precondition(format!("{reason} yet; an earlier operation must create it")));
     }
     Err(resource.problem(reason).help(match database {

@@ -38,7 +38,7 @@ const NAMED_PATHS: usize = 5;
 #[derive(Fields)]
 struct ArchiveFact {
     state: FolderState,
-    /// The record of which archive was unpacked here; empty if the folder has no such record.
+    /// The first line of the mark; empty if the folder has no mark.
     mark: String,
     /// Candidates for the owner and group in the mark, as `OWNER:GROUP` separated by spaces.
     accounts: String,
@@ -68,9 +68,9 @@ impl_declared!(ArchiveResource, KIND.name);
 
 impl Resource for ArchiveResource {
     fn requests(&self) -> Vec<FactRequest> {
-        let by_node = matches!(self.source, ArchiveSource::Url(_));
+        let node_downloads = matches!(self.source, ArchiveSource::Url(_));
         let of_folder = [self.request(), self.request_additions(), mounts_below::request_mounts(self.name())];
-        of_folder.into_iter().chain(by_node.then(web_source::request_downloader)).collect()
+        of_folder.into_iter().chain(node_downloads.then(web_source::request_downloader)).collect()
     }
 
     fn wanted(&self) -> PlainValue {
@@ -87,6 +87,7 @@ impl Resource for ArchiveResource {
         let mut changes = self.compare_folder(facts, effects, force)?;
         let ArchiveSource::Url(url) = &self.source else { return Ok(changes) };
 
+        // The node remembers the address. If only the address has changed, it is tested, and nothing is unpacked.
         let addresses = KnownAddresses::read(self, url, facts);
         match changes.iter_mut().find(|change| change.diff.has("archive")) {
             Some(unpacking) => addresses.forget_outdated_addresses(unpacking),
@@ -117,6 +118,7 @@ impl Resource for ArchiveResource {
     }
 }
 
+/// Lets the node remember the address, as a second entry in its list of managed resources.
 impl ScopeRules for ArchiveResource {
     fn scope_entry(&self) -> Option<ResourceId> {
         let ArchiveSource::Url(url) = &self.source else { return None };
@@ -143,16 +145,18 @@ impl ArchiveResource {
 
         let request = mounts_below::request_mounts(self.name());
         let mounts = mounts_below::MountsBelow::read(self, self.name(), &request, facts, effects)?;
+        let any_path = |_: &str| true;
         if is_full
             && !force
             && let Some(before) = self.find_marked_access(&fact)
         {
-            mounts.reject(|_| true)?;
+            mounts.reject(any_path)?;
             return Ok(vec![self.change_access(before)]);
         }
 
-        // The first archive may be the source of a mount that is only declared so far.
-        if is_full { mounts.reject_removal(|_| true) } else { mounts.reject(|_| true) }?;
+        // No mount point may be in the folder. Only a folder whose content is replaced must not be the source of a
+        // mount either: the first archive may fill the source of a mount that is only declared so far.
+        if is_full { mounts.reject_removal(any_path) } else { mounts.reject(any_path) }?;
         Ok(vec![self.unpack(&fact, facts, effects)?])
     }
 
@@ -172,27 +176,30 @@ impl ArchiveResource {
             change.judged_then = web_source::check_downloader(self, facts, effects)?;
         }
 
-        // A copy of the whole folder would let an undo take back what programs have written since.
-        let on_node: PathList = facts.require(self, &self.request_additions())?;
-        let saves_tree = on_node.count == 0;
+        // The whole folder is saved for an undo only if nothing was added or changed in it. Otherwise, an undo would
+        // take back what programs have written since.
+        let local_paths: PathList = facts.require(self, &self.request_additions())?;
+        let saves_tree = local_paths.count == 0;
         change.undo.states.extend(saves_tree.then(|| NodeState::Tree(self.name().to_owned())));
         change.undo.states.push(NodeState::Entry(self.mark_path()));
         change.action = self.build_action(saves_tree);
 
         let before = fact.mark.split(' ').next().and_then(|sha256| sha256.get(..12));
-        change.diff.add("archive", before, Some(&self.describe()));
-        self.describe_paths_on_node(&mut change, on_node);
+        change.diff.add("archive", before, Some(&self.describe_archive()));
+        self.describe_paths_on_node(&mut change, local_paths);
         change.remarks.extend(self.describe_settings().map(|text| ("with", text)));
         Ok(change)
     }
 
     fn build_action(&self, saves_tree: bool) -> OperationAction {
+        // If the whole folder is not saved beforehand, `unpack_archive` saves the files that it replaces.
         let mut script = String::from(if saves_tree { "" } else { "unpack_saves_itself=yes\n" });
         let mut uploads = Vec::new();
         let origin = match &self.source {
             ArchiveSource::Url(origin) | ArchiveSource::Path(origin) => shell::quote(origin),
             ArchiveSource::File(content) => {
-                // The private folder of the session may be in memory.
+                // The upload goes to /var/tmp, since the session's private folder may be in memory and too small. With
+                // `unpack_upload`, the node removes the upload afterwards.
                 uploads.push(FileUpload { content: content.clone(), beside: Some("/var/tmp/archive".to_owned()) });
                 script += "unpack_upload=$1\n";
                 "\"$1\"".to_owned()
@@ -207,7 +214,7 @@ impl ArchiveResource {
         OperationAction { uploads, ..OperationAction::script(script) }
     }
 
-    /// The file beside the folder that says which archive it is from.
+    /// The path of the mark.
     fn mark_path(&self) -> String {
         let (folder, name) = self.name().rsplit_once('/').unwrap_or_default();
         format!("{folder}/.{name}.archive")
@@ -247,12 +254,13 @@ impl ArchiveResource {
         }
     }
 
-    /// Owner and group, as arguments of `unpack_archive`.
+    /// Owner and group, as arguments of `unpack_archive`. `-` means the account that suil works as.
     fn access(&self) -> [&str; 2] {
         [&self.attributes.owner, &self.attributes.group].map(|account| account.as_deref().unwrap_or("-"))
     }
 
-    /// One line that identifies the archive and everything else that decides about the content.
+    /// The wanted first line of the mark: the sha256 of the archive, and a digest of the settings that decide about the
+    /// content.
     fn mark(&self) -> String {
         self.format_mark(self.access())
     }
@@ -263,12 +271,12 @@ impl ArchiveResource {
     }
 
     /// Adds the files that were changed on the node, and the remarks about what stays.
-    fn describe_paths_on_node(&self, change: &mut ResourceChange, mut on_node: PathList) {
-        let added = Vec::from_iter(on_node.paths.extract_if(.., |path| path.ends_with('/')));
+    fn describe_paths_on_node(&self, change: &mut ResourceChange, mut local_paths: PathList) {
+        let added = Vec::from_iter(local_paths.paths.extract_if(.., |path| path.ends_with('/')));
         // The node marks added paths with a final `/`. It lists the changed files first, so all omitted paths are added
         // ones.
-        let added_count = if added.is_empty() { 0 } else { on_node.count - on_node.paths.len() };
-        on_node.count -= added_count;
+        let added_count = if added.is_empty() { 0 } else { local_paths.count - local_paths.paths.len() };
+        local_paths.count -= added_count;
 
         if added_count > 0 {
             let mut names =
@@ -277,10 +285,10 @@ impl ArchiveResource {
             let remark = format!("what was added on the node, unless the new archive has it: {}", names.join(", "));
             change.remarks.push(("keeps", remark));
         }
-        if on_node.count > 0 {
+        if local_paths.count > 0 {
             change.remarks.push(("keeps", "the changed files, in /var/lib/suil/edits".to_owned()));
         }
-        let replaced = on_node.to_attributes(self.name(), Some("changed on the node"), Some("replaced"));
+        let replaced = local_paths.to_attributes(self.name(), Some("changed on the node"), Some("replaced"));
         change.diff.attributes.extend(replaced);
     }
 
@@ -290,7 +298,7 @@ impl ArchiveResource {
         [strip, only].into_iter().flatten().reduce(|all, more| format!("{all}, {more}"))
     }
 
-    fn describe(&self) -> String {
+    fn describe_archive(&self) -> String {
         match &self.source {
             ArchiveSource::Url(origin) | ArchiveSource::Path(origin) => format!("{origin}, sha256 {:.12}", self.sha256),
             ArchiveSource::File(_) => format!("sha256 {:.12}", self.sha256),

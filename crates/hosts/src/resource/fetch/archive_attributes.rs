@@ -56,7 +56,7 @@ impl ArchiveAttributes {
         }
     }
 
-    /// A file of the module needs no `sha256`.
+    /// Returns the digest of the archive. `from.content` is set for a file of the module, which needs no `sha256`.
     pub fn choose_sha256(&self, from: &ResourceAttributes<'_>) -> Result<String, Problem> {
         match (from.content.as_ref().map(FileContent::sha256), self.sha256.clone()) {
             (Some(real), Some(given)) if real != given => {
@@ -71,7 +71,7 @@ impl ArchiveAttributes {
 impl ArchiveSource {
     /// The programs that unpack the archive, judged by its name or its first bytes. The node checks the format again.
     pub fn list_unpackers(&self) -> &'static [&'static str] {
-        let name = match self {
+        let name_or_ending = match self {
             ArchiveSource::Url(url) => url.split(['?', '#']).next().unwrap_or_default(),
             ArchiveSource::Path(path) => path,
             ArchiveSource::File(FileContent::File { path, .. }) => path.to_str().unwrap_or_default(),
@@ -85,7 +85,7 @@ impl ArchiveSource {
             },
             ArchiveSource::File(FileContent::Download(_)) => "",
         };
-        match name.rsplit('.').next() {
+        match name_or_ending.rsplit('.').next() {
             Some("zip" | "jar" | "war") => &["unzip"],
             Some("tar") => &["tar"],
             Some("gz" | "tgz") => &["tar", "gzip"],

@@ -112,7 +112,8 @@ impl Resource for CheckoutResource {
         let after = format!("{} ({})", shorten_commit(&commit), self.attributes.revision());
         if fact.state != FolderState::Clone {
             change.diff.add("commit", None, Some(&after));
-            let action = self.build_action("", &commit);
+            let no_preparation = "";
+            let action = self.build_action(no_preparation, &commit);
             return Ok(vec![ResourceChange { verb: OperationVerb::Create, action, ..change }]);
         }
 
@@ -122,10 +123,12 @@ impl Resource for CheckoutResource {
             return Ok(Vec::new());
         }
 
+        // `head` is `none` in a clone that has no commit yet.
         let before = (clone.head != "none").then(|| shorten_commit(&clone.head));
         if before != Some(shorten_commit(&commit)) {
             change.diff.add("commit", before, Some(&after));
         }
+        // Only another commit would overwrite the files that were edited on the node.
         let edits = if clone.head == commit { Vec::new() } else { self.check_edits(&clone, facts, effects)? };
 
         let mut script = String::new();
@@ -183,6 +186,8 @@ impl CheckoutRules for CheckoutResource {
         // A line of `git status` is, for example, ` M src/main.c`.
         let find_path = |change: &String| {
             let (state, name) = change.split_at_checked(3)?;
+            // A plain edit has added, modified, deleted or changed the type of a file. A backslash marks an escaped
+            // name.
             let is_edit = state.chars().all(|letter| " AMDT".contains(letter)) && !name.contains('\\');
             is_edit.then(|| format!("{}/{}", self.name(), name.trim_matches('"')))
         };
@@ -197,12 +202,14 @@ impl CheckoutResource {
         FactRequest::typed::<CheckoutFact>(KIND.name, arguments)
     }
 
-    /// Checks that git can run in the folder. Returns a note if that depends on an earlier operation.
+    /// Checks that git can run in the folder. If that depends on an earlier operation, returns a line that says so in
+    /// the plan.
     fn check_folder(&self, fact: &CheckoutFact, effects: &PlannedEffects) -> Result<Option<ChangeNote>, Problem> {
         if fact.state == FolderState::Other {
             let problem = self.problem("the path is not a folder");
             return Err(problem.expected("expected a folder, or nothing at this path"));
         }
+        // A node without git reports a clone as `Full`, too.
         if fact.state == FolderState::Full && fact.git != Git::Missing {
             return Err(self
                 .problem("the folder has files and is not a git checkout")
@@ -210,8 +217,8 @@ impl CheckoutResource {
                 .help("move it away on the node, or use another path"));
         }
 
-        // If another user can change a clone, the node does not run git in it. Its state is then unknown, whatever an
-        // earlier operation repairs.
+        // `writer` names another user who can change the folder. The node does not run git in such a clone, so its
+        // state is unknown, and an earlier operation that repairs the access does not help.
         let earlier = if fact.state == FolderState::Clone { &PlannedEffects::default() } else { effects };
         let writer = fact.writer.as_deref().unwrap_or_default();
         let note = other_writer::check_other_writer(self, &self.attributes.owner, writer, earlier)?;
@@ -242,6 +249,7 @@ impl CheckoutResource {
         if clone.url != *repo {
             diff.add("repo", Some(&clone.url), Some(repo));
         }
+        // The node reports `LOGIN` in place of a user and password in the address.
         if clone.url.contains("://LOGIN@") {
             undo.join(Undo::never("the earlier address returns without its login, which suil does not store"));
         }
@@ -284,7 +292,8 @@ impl CheckoutResource {
         format!("keep_edits {paths}\nexport suil_edits={}\n", shell::quote(&names))
     }
 
-    /// The commit that the revision means, or the revision itself if nobody could ask the repository.
+    /// The commit that the revision means, or the revision itself if nobody could ask the repository. "Refs" are the
+    /// lines of `git ls-remote`. `local_refs` come from the node, for a repository that is a path there.
     ///
     /// With `allows_empty_refs`, as for a node that has no git yet, an empty answer counts as not asked. Otherwise it
     /// means that the repository lacks the revision.
@@ -327,12 +336,14 @@ impl CheckoutResource {
 
 /// The commit in `folder`, if a checkout is declared there.
 pub(super) fn read_commit(facts: &Facts, folder: &str) -> Option<String> {
-    let fact: CheckoutFact = facts.read(facts.find(KIND.name, folder)?.0).ok()?;
+    let (request, _) = facts.find(KIND.name, folder)?;
+    let fact: CheckoutFact = facts.read(request).ok()?;
     fact.git_output.is_some().then(|| fact.read_clone().head)
 }
 
 /// The commit that `git ls-remote` prints for a branch or a tag. As in git, a branch comes before a tag.
 fn find_commit_in_refs(refs: &str, revision: &str) -> Option<String> {
+    // For an annotated tag, the line with `^{}` has the commit.
     let names = [
         format!("refs/heads/{revision}"),
         format!("refs/tags/{revision}^{{}}"),

@@ -54,7 +54,8 @@ impl std::fmt::Debug for PrivateKey {
 fn read_repo(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     let repo = given.text()?;
 
-    // git stores the address in a file that all users can read. This comes first, since the next message shows it.
+    // A login is refused, apart from a user name for ssh: git stores the address in a file that all users can read.
+    // This check comes first, because the message of the next check would print the password.
     if let Some((scheme, rest)) = repo.split_once("://")
         && let Some((login, _)) = rest.split('/').next().and_then(|server| server.rsplit_once('@'))
         && (login.contains(':') || !["ssh", "git+ssh", "ssh+git"].contains(&scheme))

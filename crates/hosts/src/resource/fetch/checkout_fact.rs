@@ -9,23 +9,26 @@ pub struct CheckoutFact {
     pub owner: String,
     #[field(flatten)]
     pub git: Git,
-    /// The output of git for a clone, which [`CheckoutFact::read_clone`] parses.
+    /// For a clone, one line each for: its commit, the commit that suil checked out last, the URL, and a branch of the
+    /// server that contains the commit. The lines of `git status` follow.
     #[field(name = "said")]
     pub git_output: Option<Vec<String>>,
     /// Contains the word `history` for a shallow clone, and `submodules` if a submodule is not checked out.
     pub lacks: Option<String>,
-    /// A user who could make git run a program as root.
+    /// A sentence that names another user who can change the folder, and so could make git run a program as root.
     pub writer: Option<String>,
 }
 
-/// What `fact_folder` finds at a path. An `archive` has the same states.
+/// What the node has at the path of a checkout or an archive.
 #[derive(Clone, Copy, PartialEq, Eq, Choice)]
 pub enum FolderState {
     Absent,
     Empty,
+    /// A folder with entries.
     Full,
     /// The folder has a `.git`. Reported only for a checkout, on a node that has git.
     Clone,
+    /// Not a folder.
     Other,
 }
 
@@ -38,7 +41,8 @@ pub enum Git {
     },
 }
 
-/// The lines of `git ls-remote` for a repository on the node. A node must send them, but tests have no repository to ask.
+/// The lines of `git ls-remote` for a repository on the node. Unlike an `Option<String>`, this field is required in the
+/// answer of a node. It is `None` only in simulated facts, since tests have no repository to ask.
 #[derive(PartialEq, Eq)]
 pub struct LocalRefs(pub Option<String>);
 
@@ -74,7 +78,8 @@ impl CheckoutFact {
     pub fn read_clone(&self) -> GitClone {
         let mut lines = self.git_output.iter().flatten().map(|line| line.trim_end().to_owned());
         let [head, set_by_suil, url, remote_branch] = std::array::from_fn(|_| lines.next().unwrap_or_default());
-        let has_local_commit = head != "none" && set_by_suil != head && remote_branch.trim() == "none";
+        let is_on_server = remote_branch.trim() != "none";
+        let has_local_commit = head != "none" && set_by_suil != head && !is_on_server;
         GitClone { head, url, has_local_commit, changes: lines.collect() }
     }
 }

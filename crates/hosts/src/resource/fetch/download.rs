@@ -23,6 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
+    // A file that has left the data can be pruned, unless its content is no longer what suil wrote.
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
 };
@@ -61,7 +62,8 @@ enum Via {
 struct DownloadResource {
     /// The file at the path. Its content is the download.
     file: FileResource,
-    /// `None` if the file is absent.
+    /// The address, headers and digest. In spite of the name of its type, it is used for both values of `via`. `None`
+    /// if the file should be absent.
     source: Option<Arc<ControlDownload>>,
     via: Via,
 }
@@ -81,7 +83,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         source = Some(Arc::new(ControlDownload { url, headers, sha256: sha256.clone(), fingerprints: Vec::new() }));
     }
 
-    let access = DesiredAccess::new(ownership, permissions.mode, USUAL_FILE_MODE, ensure.is_present());
+    let enforces_defaults = ensure.is_present();
+    let access = DesiredAccess::new(ownership, permissions.mode, USUAL_FILE_MODE, enforces_defaults);
     let file = FileResource {
         content: source.clone().map(FileContent::Download),
         sha256,
@@ -116,7 +119,10 @@ impl Resource for DownloadResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let Some(source) = &self.source else { return self.file.compare(facts, effects, false) };
+        let Some(source) = &self.source else {
+            let forces_removal = false;
+            return self.file.compare(facts, effects, forces_removal);
+        };
         let addresses = KnownAddresses::read(self, &source.url, facts);
 
         let must_download = if source.sha256.is_some() { force } else { addresses.has_changed };
@@ -131,7 +137,8 @@ impl Resource for DownloadResource {
 
         for change in changes.iter_mut().filter(|change| writes_content(change)) {
             addresses.forget_outdated_addresses(change);
-            // Nothing but the remembered address shows that an existing file is outdated.
+            // Nothing but the remembered address shows that an existing file is outdated. The check after the run must
+            // know that, because it does not read the remembered addresses again.
             change.traits.follows_memory =
                 must_download && addresses.has_changed && change.verb != OperationVerb::Create;
 
@@ -168,6 +175,7 @@ impl Resource for DownloadResource {
     }
 }
 
+/// Lets the node remember the address, as a second entry in its list of managed resources.
 impl ScopeRules for DownloadResource {
     fn scope_entry(&self) -> Option<ResourceId> {
         let source = self.source.as_ref()?;
@@ -179,7 +187,8 @@ impl DownloadResource {
     /// The action that tests a new address: it downloads the file once, and discards it.
     fn build_address_test(&self, source: &Arc<ControlDownload>) -> OperationAction {
         if self.via == Via::Control {
-            // The control machine compares the digest before it uploads anything.
+            // The machine that runs suil compares the digest before it uploads anything, so the node only deletes the
+            // upload.
             let script = OperationAction::script("rm -f -- \"$1\"\n");
             return script.with_upload(FileContent::Download(source.clone()), Some("/var/tmp/download"));
         }
@@ -189,12 +198,13 @@ impl DownloadResource {
 
     fn download_on_node(&self, source: &ControlDownload, facts: &Facts) -> Result<OperationAction, Problem> {
         let state: PathState = facts.require(self, &self.file.request())?;
-        let real = shell::quote(path::resolve_links(self, self.name(), &state)?);
+        let real_path = shell::quote(path::resolve_links(self, self.name(), &state)?);
         let (_, present_access) = state.follow_links();
         let access = self.file.access.script_arguments(&state, (!state.is_missing()).then_some(present_access));
 
+        // `-` stands for no digest.
         let origin = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
-        Ok(call_with_headers(&format!("download_file {real} {access} {origin}"), &source.headers))
+        Ok(call_with_headers(&format!("download_file {real_path} {access} {origin}"), &source.headers))
     }
 }
 

@@ -1,7 +1,8 @@
 //! Remembers the address from which a file or an archive came, so that suil notices when the declared address changes.
 //!
-//! The list of managed resources on the node has an entry `address SHA256 PATH URL` for each. SHA256 and URL are the
-//! first 12 digits of the digests of the file and of the address. SHA256 is `-` for a trusted download.
+//! The list of managed resources on the node has an entry `address SHA256 PATH URL_DIGEST` for each. SHA256 and
+//! URL_DIGEST are the first 12 digits of the digests of the file and of the address. SHA256 is `-` for a download that
+//! has no checksum.
 
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::*;
@@ -57,8 +58,10 @@ impl KnownAddresses {
         let (mut entries, addresses): (Vec<_>, Vec<_>) =
             memory.managed.list_kind(ENTRY).filter_map(read_address).unzip();
 
+        // An entry may have the digest of the address with or without its signature.
         let is_known = [url, &remove_signature(url)].iter().any(|url| addresses.contains(&digest_address(url)));
         // The entry for the declared address and checksum stays. All other entries for this path are outdated.
+        // `scope_entry` returns the resource's result of `to_address_entry`.
         let wanted_entry = resource.as_scoped().and_then(ScopeRules::scope_entry);
         entries.retain(|entry| Some(entry) != wanted_entry.as_ref());
         KnownAddresses { has_changed: !addresses.is_empty() && !is_known, outdated: entries }
@@ -79,13 +82,14 @@ impl KnownAddresses {
             undo: Undo::needless(),
             ..ResourceChange::default()
         };
+        // No file changes, so no service must restart. Only the remembered address shows that the check is needed.
         (change.traits.triggers_nothing, change.traits.follows_memory) = (true, true);
         self.forget_outdated_addresses(&mut change);
         change
     }
 }
 
-/// The shell command that tests an address. It has no line end, since a file with headers may follow.
+/// The shell command that tests an address. It has no line end, so that the caller can add an argument.
 pub fn format_check_call(url: &str, sha256: &str) -> String {
     shell::join(["check_download", url, sha256])
 }

@@ -45,7 +45,7 @@ struct OldReleases {
     common: CommonAttributes,
     /// The attribute `current`. `None` if the `release` of the same folder builds the new release.
     new_release_name: Option<String>,
-    /// `-` if no checkout is taken for a release.
+    /// The attribute `repo`, or `-` if it is not set.
     repo: String,
 }
 
@@ -82,14 +82,17 @@ impl Resource for OldReleases {
             return Ok(Vec::new());
         }
 
-        // Until a deploy has passed its checks, the current release may be broken, and the older ones are the way back.
+        // A run is "unproven" until its checks have passed. The new release may then be broken, and the older ones are
+        // the way back.
         if built_release_path.is_some() && NodeMemory::read(facts).has_unproven_runs() {
             return Ok(Vec::new());
         }
 
         let mut changes = Vec::new();
         for release in fact.releases.iter().map(|name| format!("{}/{name}", self.name())) {
-            if !effects.declared_paths.iter().chain(&built_release_path).any(|used| path::is_below(used, &release)) {
+            let mut used_paths = effects.declared_paths.iter().chain(&built_release_path);
+            let is_in_use = used_paths.any(|used| path::is_below(used, &release));
+            if !is_in_use {
                 changes.push(ResourceChange {
                     verb: OperationVerb::Remove,
                     title: format!("remove the old release {release}"),
@@ -103,6 +106,7 @@ impl Resource for OldReleases {
 
     fn warn(&self, facts: &Facts) -> Option<Problem> {
         let mut changed = facts.read::<OldReleasesFact>(&self.request()).ok()?.changed?;
+        // The folder that the releases are copied from is no old release.
         if let Some(source) = find_release_source(facts, self.name()) {
             changed.retain(|file| !path::is_below(file, source));
         }

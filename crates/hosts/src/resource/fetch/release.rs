@@ -56,10 +56,10 @@ struct ReleaseAttributes {
     timeout: Option<Duration>,
 }
 
-/// `built` and `migrated` have each release as `/NAME`.
+/// `built` and `migrated` list the releases that have passed that step, each as `/NAME` of its folder.
 #[derive(Fields)]
 struct ReleaseFact {
-    /// The operating system and its release.
+    /// The operating system and its version.
     system: String,
     built: Vec<String>,
     migrated: Vec<String>,
@@ -104,14 +104,15 @@ fn read_links(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
 
 /// Returns the path of the release that is declared for `folder`, such as `/opt/shop/v2-5d41402a`.
 ///
-/// The digest covers all that needs a new build: the commit, the commands, the user, and the release of the operating system.
+/// The digest at its end covers all that needs a new build: the commit, the commands, the user, and the version of the
+/// operating system. The declared values are taken from the arguments of the resource's request in the facts.
 pub fn find_release_path(facts: &Facts, folder: &str) -> Option<String> {
     let (request, _) = facts.find(KIND.name, folder)?;
     let ReleaseFact { system, built, .. } = facts.read(request).ok()?;
-    let [_, source, version, recipe] = request.args.as_slice() else { return None };
+    let [_, source, version, recipe_digest] = request.args.as_slice() else { return None };
 
     let commit = checkout::read_commit(facts, source).unwrap_or_else(|| version.clone());
-    let digest = digest::sha256(shell::join([source.as_str(), recipe, &commit, &system]).as_bytes());
+    let digest = digest::sha256(shell::join([source.as_str(), recipe_digest, &commit, &system]).as_bytes());
 
     // A deploy that pins an earlier commit reuses the release which was built from it under the name of a branch. A new
     // tag is built again, since the build may read the tag.
@@ -127,7 +128,9 @@ pub fn find_release_path(facts: &Facts, folder: &str) -> Option<String> {
 
 /// Returns the source of the release that is declared for `folder`.
 pub fn find_release_source<'f>(facts: &'f Facts, folder: &str) -> Option<&'f String> {
-    facts.find(KIND.name, folder)?.0.args.get(1)
+    let (request, _) = facts.find(KIND.name, folder)?;
+    // The arguments begin with the folder and the source.
+    request.args.get(1)
 }
 
 impl_declared!(ReleaseResource, KIND.name);
@@ -159,29 +162,30 @@ impl Resource for ReleaseResource {
 
         let mut changes = Vec::new();
         if !is_listed(&fact.built) {
-            let script = self.build_script(self.attributes.build.as_deref().unwrap_or_default());
+            let script = self.wrap_step_code(self.attributes.build.as_deref().unwrap_or_default());
             let arguments = [&release, self.user(), &script, &self.attributes.source];
             let arguments = arguments.into_iter().chain(self.attributes.links.iter().map(String::as_str));
             changes.push(ResourceChange {
                 title: format!("build {release}"),
                 action: OperationAction::call("build_release", arguments),
                 undo: Undo::leaves(format!("release {release}"), "it is deleted after later deploys"),
+                // The build needs no other server. Steps that would disturb the serving release wait for it.
                 traits: ChangeTraits { before_switch: Some(SwitchPreparation::Isolated), ..ChangeTraits::default() },
                 brings: vec![Effect::Path(release.clone()), Effect::Filled(release.clone())],
-                ..self.describe_step(self.attributes.build.as_deref())
+                ..self.begin_step(self.attributes.build.as_deref())
             });
         }
 
         if let Some(code) = &self.attributes.migrate
             && !is_listed(&fact.migrated)
         {
-            changes.push(self.describe_migration(&release, code));
+            changes.push(self.plan_migration(&release, code));
         }
         Ok(changes)
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        // The path of the release needs an answer.
+        // `find_release_path` needs a fact to read. This adds a blank one if the facts have none.
         facts.simulate(&self.request(), |_: &mut ReleaseFact| ());
         let release = find_release_path(facts, self.name()).unwrap_or_default();
         let name = release.strip_prefix(self.name()).unwrap_or_default();
@@ -218,9 +222,9 @@ impl ReleaseResource {
         FactRequest::typed::<ReleaseFact>(KIND.name, [self.name(), source, version, &recipe_digest])
     }
 
-    fn describe_migration(&self, release: &str, code: &str) -> ResourceChange {
+    fn plan_migration(&self, release: &str, code: &str) -> ResourceChange {
         let limit = self.attributes.timeout.unwrap_or(DEFAULT_TIMEOUT).max(Duration::from_secs(1));
-        let (script, seconds) = (self.build_script(code), limit.as_secs().to_string());
+        let (script, seconds) = (self.wrap_step_code(code), limit.as_secs().to_string());
         let mut change = ResourceChange {
             title: format!("migrate with {release}"),
             action: OperationAction::call("migrate_release", [release, self.user(), &script, &seconds]),
@@ -228,16 +232,17 @@ impl ReleaseResource {
                 one_node_at_a_time: Some("migration"),
                 is_irreversible: !self.attributes.backward_compatible,
                 outlives_connection: true,
+                // It may log in to other servers, with the credentials of the new version.
                 before_switch: Some(SwitchPreparation::WithLogins),
                 ..ChangeTraits::default()
             },
-            ..self.describe_step(Some(code))
+            ..self.begin_step(Some(code))
         };
         // The node stops a slow migration itself, and suil waits for its answer.
         change.attempts.timeout = Some(limit + Duration::from_secs(30));
 
         if !self.attributes.migration_paths.is_empty() {
-            change.guard = Some(self.build_migration_guard(release, code));
+            change.guard = Some(self.build_migration_condition(release, code));
             change.remarks.push(("only if changed", self.attributes.migration_paths.join(", ")));
         }
         if self.attributes.backward_compatible {
@@ -251,20 +256,22 @@ impl ReleaseResource {
     }
 
     /// Skips the migration if `migration_paths` are unchanged. Only the node has the files of both versions to compare.
-    fn build_migration_guard(&self, release: &str, code: &str) -> CommandGuard {
+    fn build_migration_condition(&self, release: &str, code: &str) -> CommandGuard {
         let command = digest::sha256(code.as_bytes());
         let paths = self.attributes.migration_paths.iter().map(String::as_str);
         let arguments = shell::join([release, &self.attributes.source, &command].into_iter().chain(paths));
         CommandGuard::only_if(&format!("has_new_migration {arguments}"), "`migration_paths` have not changed")
     }
 
-    /// Build tools keep caches in the home folder, which the account of a service often lacks.
-    fn build_script(&self, code: &str) -> String {
+    /// Returns the script for `build` or `migrate`. It replaces a `HOME` that is not writable: build tools keep caches
+    /// in the home folder, which the account of a service often lacks.
+    fn wrap_step_code(&self, code: &str) -> String {
         let (exports, code) = (self.attributes.environment.format_exports(), prepare_script(code));
         format!("{exports}[ -w \"$HOME\" ] || HOME=${{STATE_DIRECTORY:-$PWD}}\n{code}")
     }
 
-    fn describe_step(&self, code: Option<&str>) -> ResourceChange {
+    /// The common part of the changes that build and that migrate.
+    fn begin_step(&self, code: Option<&str>) -> ResourceChange {
         ResourceChange {
             verb: OperationVerb::Run,
             diff: ResourceDiff::of("user", None, Some(self.user())),

@@ -11,21 +11,24 @@ enum DownloaderFact {
     Found { tool: String },
 }
 
-/// Checks an address for HTTP in the attribute `name`.
-pub fn check_url(from: &ResourceAttributes<'_>, name: &str, url: String) -> Result<String, Problem> {
+/// Checks the HTTP address `url`, which is the value of `attribute`.
+pub fn check_url(from: &ResourceAttributes<'_>, attribute: &str, url: String) -> Result<String, Problem> {
     let after_scheme = url.strip_prefix("https://").or_else(|| url.strip_prefix("http://")).unwrap_or_default();
     let server = after_scheme.split('/').next().unwrap_or_default();
     if server.contains('@') {
-        let expected =
-            if name == "url" { "expected it in `headers`, which are secret" } else { "expected an address without it" };
-        return Err(from.attribute_problem(name, "contains a login").expected(expected));
+        let expected = if attribute == "url" {
+            "expected it in `headers`, which are secret"
+        } else {
+            "expected an address without it"
+        };
+        return Err(from.attribute_problem(attribute, "contains a login").expected(expected));
     }
 
     let is_allowed = |c: char| c.is_ascii_graphic() && !['"', '\\', '\'', '<', '>'].contains(&c);
     if server.is_empty() || !after_scheme.chars().all(is_allowed) {
         let expected =
             "expected an address such as `https://example.com/app-1.2.tar.gz`, with special characters as %20";
-        return Err(from.attribute_problem(name, &format!("is `{}`", url.escape_debug())).expected(expected));
+        return Err(from.attribute_problem(attribute, &format!("is `{}`", url.escape_debug())).expected(expected));
     }
     Ok(url)
 }
@@ -65,10 +68,12 @@ pub fn call_with_secret_file(call: &str, secret: Option<&str>) -> OperationActio
 }
 
 pub fn request_downloader() -> FactRequest {
+    // The fact has no subject, so its argument is only a placeholder.
     FactRequest::typed::<DownloaderFact>("downloader", ["-"])
 }
 
-/// Checks that the node can download. Returns a note if that depends on a package of this plan.
+/// Checks that the node can download. If that depends on a package of this plan, returns a line that says so in the
+/// plan.
 pub fn check_downloader(
     resource: &dyn Resource,
     facts: &Facts,

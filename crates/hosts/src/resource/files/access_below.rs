@@ -7,7 +7,10 @@ use crate::resource::shared::access_paths::contains_access_path;
 use crate::resource::shared::*;
 use suil_base::core::{plural::format_count, shell};
 
-/// The wanted access of everything below a folder.
+/// The most paths whose access the node saves for an undo.
+const MOST_SAVED_PATHS: usize = 2000;
+
+/// The wanted owner, group and mode of everything below a folder, which suil calls their access.
 #[derive(Debug)]
 pub struct AccessBelow {
     pub folder: String,
@@ -54,6 +57,7 @@ impl AccessBelow {
             return Ok(None);
         }
 
+        // One line of the diff for each path. Its new value is filled in below.
         let mut attributes = fact.differing.to_attributes(folder, None, None);
         for listed in &mut attributes {
             let mode = self.choose_mode(&fact, &listed.name).or(self.access.mode).map(path::format_mode);
@@ -63,14 +67,16 @@ impl AccessBelow {
 
         let paths = if fact.missing.is_some() { "everything".to_owned() } else { format_count(count, "path") };
         let script = format!("set_access_below {} {}\n", shell::quote(folder), self.access.format_given());
-        let limit = (count > 2000).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned()));
+        let limit =
+            (count > MOST_SAVED_PATHS).then(|| UndoLimit::Unsaved("it changes more than 2000 paths".to_owned()));
         Ok(Some(ResourceChange {
             title: format!("set {} of {paths} in {folder}", format_attribute_names(&self.access.given())),
             diff: ResourceDiff { attributes, text: None },
             action: OperationAction::script(script),
-            // The node finds the paths, and saves their access.
+            // The plan names no state to save, because the script finds the paths and saves their access itself.
             undo: Undo { limit, ..Undo::needless() },
             judged_then: fact.missing.map(|name| ChangeNote::Advice(format!("`{name}` does not exist yet"))),
+            // If suil's own login depends on a path in the folder, a new login is tested afterwards.
             guards_access: contains_access_path(folder),
             ..ResourceChange::default()
         }))

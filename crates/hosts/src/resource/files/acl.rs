@@ -1,4 +1,6 @@
 //! `acl`: the rights of one user or group in the access control list of a file or a folder. Other entries stay.
+//!
+//! Each ACL has a mask, which limits the rights of all its entries, and appears as the rights of the group in the mode.
 
 use crate::impl_declared;
 use crate::resource::shared::node_memory::NodeMemory;
@@ -50,7 +52,7 @@ struct AclFact {
     tool: AclTool,
     /// The uid or gid of the account; empty if the account does not exist.
     account: String,
-    /// All entries of the path, with numbers for the accounts.
+    /// All entries of the path, one per line, with numbers for the accounts, as in `default:user:1000:r-x`.
     entries: String,
 }
 
@@ -151,20 +153,25 @@ impl Resource for AclResource {
         let state: PathState = facts.require(self, &self.request_path())?;
         path::reject_stray_link(self, &state)?;
         let mut fact: AclFact = facts.require(self, &self.request())?;
+        // An earlier operation of the plan may have removed the path since its entries were read.
         if state.is_missing() {
             fact.entries.clear();
         }
 
         let are_entries_known = state.is_missing() || fact.tool == AclTool::Installed;
-        let number = non_empty(&fact.account);
-        let before = number.and_then(|number| fact.find_rights(&format!("{}{}:{number}:", self.list, self.tag)));
+        let account_number = non_empty(&fact.account);
+        let before =
+            account_number.and_then(|number| fact.find_rights(&format!("{}{}:{number}:", self.list, self.tag)));
         let wider_mask = self.find_wider_mask(&state, &fact);
         let is_in_place = are_entries_known && before == self.rights && wider_mask.is_none();
-        if is_in_place && !(force && self.rights.is_some()) {
+        let is_forced = force && self.rights.is_some();
+        if is_in_place && !is_forced {
             return Ok(Vec::new());
         }
 
-        let note = self.check_target(state.follow_links().0, number.is_some(), wider_mask.is_some(), effects)?;
+        let (path_type, _) = state.follow_links();
+        let (has_account, widens_mask) = (account_number.is_some(), wider_mask.is_some());
+        let precondition = self.check_target(path_type, has_account, widens_mask, effects)?;
         let [old_rights, new_rights] = [before, self.rights].map(|rights| rights.map(format_rights));
         let mut diff = ResourceDiff::of("rights", old_rights.as_deref(), new_rights.as_deref());
         if let Some((old, new)) = wider_mask {
@@ -176,9 +183,11 @@ impl Resource for AclResource {
             _ => (OperationVerb::Change, "set"),
         };
 
-        let tidies = self.may_tidy(facts, effects);
-        let mut action = self.build_action(number, tidies);
-        if verb == OperationVerb::Change && !self.is_default() && tidies && wider_mask.is_none() {
+        let removes_unused = self.may_remove_unused(facts, effects);
+        let mut action = self.build_action(account_number, removes_unused);
+        // If an entry loses rights, the mask may have rights that no entry needs any more.
+        let may_lose_rights = verb == OperationVerb::Change && !self.is_default() && !widens_mask;
+        if may_lose_rights && removes_unused {
             action.surround("", &(shell::join(["acl_narrow_mask", &self.path]) + "\n"));
         }
 
@@ -188,8 +197,8 @@ impl Resource for AclResource {
             title: format!("{title} the ACL {}", self.name()),
             diff,
             action,
-            made_parts: is_first_default.then(|| self.to_default_entry()).into_iter().collect(),
-            judged_then: note.map(ChangeNote::Precondition),
+            made_parts: is_first_default.then(|| self.to_default_acl_record()).into_iter().collect(),
+            judged_then: precondition.map(ChangeNote::Precondition),
             guards_access: state.is_access_path(&self.path),
             undo: Undo::saves([NodeState::Value("acl", self.path.clone())]),
             ..ResourceChange::default()
@@ -197,11 +206,13 @@ impl Resource for AclResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        // The mask gains the rights, and with it the group's digit of the mode.
         let mask = self.rights.filter(|_| !self.is_default()).unwrap_or(0) << 3;
         path::simulate_state(facts, &self.request_path(), |state| {
             state.access.mode = state.access.mode.map(|mode| mode | mask)
         });
 
+        // Any number will do for the account, as long as the entry has the same one.
         let entry = self.rights.map(|rights| format!("{}{}:0:{}", self.list, self.tag, format_rights(rights)));
         let fact = AclFact { tool: AclTool::Installed, account: "0".to_owned(), entries: entry.unwrap_or_default() };
         facts.put(&self.request(), &fact);
@@ -221,40 +232,40 @@ impl AclResource {
         !self.list.is_empty()
     }
 
-    /// Returns the current and the needed mask, if the wanted rights exceed the current one. The mask limits all
-    /// entries of an ACL, and appears as the rights of the group in the mode.
+    /// Returns the current and the needed mask, if the wanted rights exceed the current one.
     fn find_wider_mask(&self, state: &PathState, fact: &AclFact) -> Option<(u32, u32)> {
-        let mask =
-            if self.is_default() { fact.find_rights("default:mask::")? } else { state.follow_links().1.mode? >> 3 & 7 };
+        let (_, access) = state.follow_links();
+        let group_rights = access.mode.map(|mode| mode >> 3 & 7);
+        let mask = if self.is_default() { fact.find_rights("default:mask::")? } else { group_rights? };
         let needed = mask | self.rights?;
         (needed != mask).then_some((mask, needed))
     }
 
     /// True if suil may also remove or narrow the mask, or the whole default ACL, once no entry needs it.
-    fn may_tidy(&self, facts: &Facts, effects: &PlannedEffects) -> bool {
+    fn may_remove_unused(&self, facts: &Facts, effects: &PlannedEffects) -> bool {
         if self.is_default() {
-            NodeMemory::read(facts).managed.is_made(&self.to_default_entry())
+            NodeMemory::read(facts).managed.is_made(&self.to_default_acl_record())
         } else {
             !effects.has_declared_mode(&self.path)
         }
     }
 
     /// A removal uses the `number` of the account if it is known, since an earlier operation may remove the name.
-    fn build_action(&self, number: Option<&str>, tidies: bool) -> OperationAction {
+    fn build_action(&self, number: Option<&str>, removes_unused: bool) -> OperationAction {
         let Some(rights) = self.rights else {
             let entry = [self.path.as_str(), self.list, self.tag, number.unwrap_or(&self.account)];
-            return OperationAction::call("acl_remove", entry.into_iter().chain(tidies.then_some("tidy")));
+            return OperationAction::call("acl_remove", entry.into_iter().chain(removes_unused.then_some("tidy")));
         };
         OperationAction::call("acl_set", [self.path.as_str(), self.list, self.tag, &self.account, &rights.to_string()])
     }
 
     /// The id by which the node remembers that the folder had no default ACL before suil added one.
-    fn to_default_entry(&self) -> ResourceId {
+    fn to_default_acl_record(&self) -> ResourceId {
         ResourceId::new("default_acl", &self.path)
     }
 
-    /// Checks that the path can have the entry, and that the path and the account exist. Returns a note if an earlier
-    /// operation has to create one of them.
+    /// Checks that the path can have the entry, and that the path and the account exist. If an earlier operation has to
+    /// create one of them, returns a line that says so in the plan.
     fn check_target(
         &self,
         kind: &PathType,
@@ -284,14 +295,15 @@ impl AclResource {
             }
             Ok(format!("`{name}` must come with an earlier operation"))
         };
-        let mut note = None;
+        let mut precondition = None;
         if *kind == PathType::Missing {
-            note = Some(expect_earlier(&self.path, effects.list_filled().any(|folder| self.uses_path(folder)))?);
+            precondition =
+                Some(expect_earlier(&self.path, effects.list_filled().any(|folder| self.uses_path(folder)))?);
         }
         if !has_account {
             let to_effect = if self.tag == "user" { Effect::User } else { Effect::Group };
-            note = Some(expect_earlier(&self.account, effects.has(&to_effect(self.account.clone())))?);
+            precondition = Some(expect_earlier(&self.account, effects.has(&to_effect(self.account.clone())))?);
         }
-        Ok(note)
+        Ok(precondition)
     }
 }

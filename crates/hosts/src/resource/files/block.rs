@@ -46,6 +46,7 @@ struct BlockEdit {
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let attributes = BlockAttributes::read(from)?;
     let path = from.absolute_path("path", from.name)?;
+    // `from.content` has the text of `source` or `template`. Only a short one is kept in memory, as bytes.
     let content = match (&from.content, &attributes.content) {
         (Some(FileContent::Bytes(bytes)), _) => bytes.to_vec(),
         (Some(_), _) => {
@@ -81,7 +82,7 @@ impl BlockEdit {
     }
 
     /// The lines of the file that the block replaces, with their markers. For a new block, the range is empty.
-    fn find_place(&self, lines: &[&[u8]]) -> Result<Range<usize>, String> {
+    fn find_block_range(&self, lines: &[&[u8]]) -> Result<Range<usize>, String> {
         let BlockEdit { path, begin, end, .. } = self;
         let new_position = if self.attributes.at == InsertAt::Start { 0 } else { lines.len() };
         match (find_lines(lines, begin).as_slice(), find_lines(lines, end).as_slice()) {
@@ -103,8 +104,10 @@ impl BlockEdit {
             let end = begin.replacen("BEGIN", "END", 1);
             let last = first + lines.iter().skip(first).position(|line| *line == end)?;
             let inside = lines.get(first + 1..last)?.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
-            let wanted = inside.clone().filter(|line| content.lines().any(|wanted| wanted.trim() == *line)).count();
-            (2 * wanted > inside.count() || begin.ends_with(&marker)).then_some(first..last + 1)
+            let wanted_count =
+                inside.clone().filter(|line| content.lines().any(|wanted| wanted.trim() == *line)).count();
+            let is_mostly_wanted = 2 * wanted_count > inside.count();
+            (is_mostly_wanted || begin.ends_with(&marker)).then_some(first..last + 1)
         })
     }
 }
@@ -112,16 +115,16 @@ impl BlockEdit {
 impl ContentRewrite for BlockEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
         let mut lines = split_lines(before);
-        let (place, line_end) = (self.find_place(&lines)?, choose_line_end(&lines));
+        let (range, line_end) = (self.find_block_range(&lines)?, choose_line_end(&lines));
 
         let block = [self.begin.as_bytes()].into_iter().chain(self.list_inner_lines()).chain([self.end.as_bytes()]);
         let wanted = if self.present() { block.collect() } else { Vec::new() };
-        if lines[place.clone()].iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {
+        if lines[range.clone()].iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {
             return Ok(before.to_vec());
         }
 
         let new_lines = Vec::from_iter(wanted.into_iter().map(|line| [line, line_end].concat()));
-        lines.splice(place, new_lines.iter().map(Vec::as_slice));
+        lines.splice(range, new_lines.iter().map(Vec::as_slice));
         Ok(join_lines(lines, line_end))
     }
 
@@ -144,6 +147,7 @@ impl ContentRewrite for BlockEdit {
         self.attributes.ensure.is_present()
     }
 
+    /// The attributes that would take the block back. There are none if it has replaced an `earlier` line.
     fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
         let comment = self.attributes.comment.given.clone().map(|comment| ("comment", comment));
         earlier.is_none().then(|| comment.into_iter().chain([("ensure", "absent".to_owned())]).collect())

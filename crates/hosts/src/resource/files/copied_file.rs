@@ -53,6 +53,7 @@ impl Resource for CopiedFile {
             return Ok(Vec::new());
         }
 
+        // `None`: the content of the source is not known yet.
         let sha256 = match source.follow_links().0 {
             _ if self.is_source_written_earlier(&source, effects) => None,
             PathType::File if source.sha256.is_some() => source.sha256.as_deref(),
@@ -60,6 +61,7 @@ impl Resource for CopiedFile {
             other => return Err(self.source_problem(other)),
         };
 
+        // The file plans its content as an upload, which is then turned into a copy on the node.
         let mut changes = self.with_content(source.size, sha256).compare_found(&state, facts, effects, force)?;
         for change in changes.iter_mut().filter(|change| !change.action.uploads.is_empty()) {
             self.copy_on_node(change, sha256);
@@ -110,8 +112,10 @@ impl CopiedFile {
                 content.after = Some(format!("that of {}", self.source));
             }
         }
-        let real = change.action.uploads.pop().and_then(|upload| upload.beside).unwrap_or_default();
-        let arguments = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real]);
+        let real_path = change.action.uploads.pop().and_then(|upload| upload.beside).unwrap_or_default();
+        // `stage_copy` copies the source beside the file. `set --` then gives that copy to the script in place of the
+        // upload.
+        let arguments = shell::join([self.source.as_str(), sha256.unwrap_or("-"), &real_path]);
         change.action.surround(&format!("stage_copy {arguments}\nset -- \"$staged\"\n"), "");
     }
 

@@ -18,6 +18,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
+    // A file that has left the data can be pruned, unless its content is no longer what suil wrote.
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Files, RemovalGuard::ForeignContent)),
     mount_order: MountOrder::ByPath,
 };
@@ -34,6 +35,7 @@ pub struct FileResource {
     /// `None`: any content is accepted, as long as the file exists.
     pub content: Option<FileContent>,
     pub sha256: Option<String>,
+    /// The owner, group and mode.
     pub access: DesiredAccess,
     pub present: bool,
     pub validate: Option<String>,
@@ -43,6 +45,7 @@ pub struct FileResource {
     pub shown: bool,
     /// True if the file is written only when it does not exist.
     pub keep: bool,
+    /// For `keep_lines`: the lines of the old file that are carried over into the new content.
     pub kept_lines: Option<KeptLines>,
     /// `Some(true)` keeps a copy at each change, `None` only the original file, and `Some(false)` nothing.
     pub backup: Option<bool>,
@@ -117,12 +120,14 @@ impl Resource for FileResource {
 
         let state: PathState = facts.require(self, &self.request())?;
         match self.insert_kept_lines(state.content.as_deref()) {
+            // The node does not send the content of a large file.
             Some(_) if state.content.is_none() && state.size > 0 => {
                 Err(path::unknown_state_problem(self, "the file is too large for `keep_lines`"))
             }
             Some(content) => {
-                let whole = FileResource { sha256: Some(content.sha256()), content: Some(content), ..self.clone() };
-                whole.compare_found(&state, facts, effects, force)
+                let with_kept_lines =
+                    FileResource { sha256: Some(content.sha256()), content: Some(content), ..self.clone() };
+                with_kept_lines.compare_found(&state, facts, effects, force)
             }
             None => self.compare_found(&state, facts, effects, force),
         }
@@ -133,16 +138,17 @@ impl Resource for FileResource {
     }
 
     fn explain_drift(&self, remaining: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
-        // suil wrote the whole file, so it was changed afterwards.
-        let path = (is_done && !remaining.action.uploads.is_empty()).then_some(&self.path)?;
+        // If the run has written the file and its content still differs, something has changed it afterwards.
+        let must_write_again = is_done && !remaining.action.uploads.is_empty();
+        let path = must_write_again.then_some(&self.path)?;
         let help = Advice::for_node(node)
             .repeat_after(format!("find the module command or the program on `{node}` that writes {path}, then "));
         Some(DriftAdvice { note: Some(format!("{path} was changed after this run wrote it")), help })
     }
 
     fn claim(&self) -> Option<(&str, PathClaim)> {
-        let whole = !self.present || (self.content.is_some() && !self.keep);
-        Some((&self.path, if whole { PathClaim::Whole } else { PathClaim::Access }))
+        let owns_content = !self.present || (self.content.is_some() && !self.keep);
+        Some((&self.path, if owns_content { PathClaim::Whole } else { PathClaim::Access }))
     }
 
     fn simulate(&self, facts: &mut Facts) {
@@ -205,33 +211,35 @@ impl FileResource {
         }
     }
 
-    /// The file with [`DesiredAccess::limit_to_given`].
+    /// The same file, but an existing one keeps the owner, group and mode that the data does not set. `None` if that
+    /// makes no difference.
     pub fn limit_access(&self) -> Option<FileResource> {
         let has_secret = self.common.declaration.secrets.has_secret_of_data();
         self.access.limit_to_given(has_secret).map(|access| FileResource { access, ..self.clone() })
     }
 
     pub fn request(&self) -> FactRequest {
-        let want = match &self.sha256 {
+        let detail = match &self.sha256 {
             _ if self.keep => ContentDetail::Nothing,
             _ if self.kept_lines.is_some() => ContentDetail::Content,
             None => ContentDetail::Nothing,
             Some(sha256) if self.shown => ContentDetail::Differing(sha256),
             Some(sha256) => ContentDetail::Digest(sha256),
         };
-        path::request_path(&self.path, want)
+        path::request_path(&self.path, detail)
     }
 
     fn insert_kept_lines(&self, old_content: Option<&[u8]>) -> Option<FileContent> {
         Some(self.kept_lines.as_ref()?.insert_from(old_content.unwrap_or_default()))
     }
 
+    /// Asks the node to run `unchanged_if`.
     pub(super) fn request_unchanged_test(&self) -> Option<FactRequest> {
         self.unchanged_if.as_deref().map(TestFact::request)
     }
 }
 
-/// True for a resource whose digest module code finds in `facts.files`.
+/// True for a `file`. The code of a module can look up the digest of such a resource in `facts.files`.
 pub fn is_reported_file(resource: &dyn Resource) -> bool {
     resource.kind() == KIND.name
 }

@@ -7,6 +7,9 @@ use crate::resource::shared::{
 };
 use suil_base::core::{PlainValue, shell};
 
+/// The uid and the gid of root. They are the defaults where the facts of a node are not at hand.
+const ROOT_ID: &str = "0";
+
 /// The mode of a new file without a secret.
 pub const USUAL_FILE_MODE: u32 = 0o644;
 
@@ -17,8 +20,10 @@ pub struct DesiredAccess {
     pub owner: Option<String>,
     pub group: Option<String>,
     pub mode: Option<u32>,
+    /// For a file with a secret, this is 0600, or 0640 if the file has a `group`.
     pub default_mode: u32,
-    /// True if all three values are always set. Otherwise, the defaults apply only to a path that suil creates.
+    /// True if the defaults for owner, group and mode also apply to an existing path. Otherwise, they apply only to a
+    /// path that suil creates.
     pub whole: bool,
 }
 
@@ -44,10 +49,11 @@ impl DesiredAccess {
 
     /// The access that a new path gets if the data gives none.
     pub fn of_new_path(mode: u32) -> DesiredAccess {
-        DesiredAccess::new(Ownership::default(), None, mode, false)
+        let (declared_mode, whole) = (None, false);
+        DesiredAccess::new(Ownership::default(), declared_mode, mode, whole)
     }
 
-    /// The access of a file in a place where the system allows no other.
+    /// Owned by root and with exactly this mode, for files such as the rules of sudo.
     pub fn root(mode: u32) -> DesiredAccess {
         let root = || Some("root".to_owned());
         DesiredAccess { owner: root(), group: root(), mode: Some(mode), default_mode: mode, whole: true }
@@ -56,13 +62,16 @@ impl DesiredAccess {
     /// Returns the access that changes only the declared values of an existing file; `None` if nothing needs limiting.
     /// A file with a secret and a declared mode is not limited, since its owner and group decide who can read it.
     pub fn limit_to_given(&self, has_secret: bool) -> Option<DesiredAccess> {
-        let is_settled = self.mode.is_some() && (has_secret || (self.owner.is_some() && self.group.is_some()));
-        (self.whole && !is_settled).then(|| DesiredAccess { whole: false, ..self.clone() })
+        let has_owner_and_group = self.owner.is_some() && self.group.is_some();
+        let needs_no_limit = self.mode.is_some() && (has_secret || has_owner_and_group);
+        (self.whole && !needs_no_limit).then(|| DesiredAccess { whole: false, ..self.clone() })
     }
 
     /// If a file with a secret has the mode 0600 and gets a new group, returns the access that lets this group read it.
     pub fn admit_new_group(&self, state: &PathState) -> Option<DesiredAccess> {
-        let is_closed = self.default_mode == 0o640 && self.mode.is_none() && state.follow_links().1.mode == Some(0o600);
+        let (_, found) = state.follow_links();
+        let has_secret_and_group = self.default_mode == 0o640;
+        let is_closed = has_secret_and_group && self.mode.is_none() && found.mode == Some(0o600);
 
         let has_new_group = || self.differs(state).iter().any(|attribute| attribute.name == "group");
         (is_closed && has_new_group()).then(|| DesiredAccess { mode: Some(0o640), ..self.clone() })
@@ -70,7 +79,8 @@ impl DesiredAccess {
 
     /// True if a new file has a secret, and the data does not say who reads it.
     pub fn lacks_reader(&self) -> bool {
-        self.default_mode == 0o600 && self.owner.is_none() && self.mode.is_none() && !self.whole
+        let has_secret_but_no_group = self.default_mode == 0o600;
+        has_secret_but_no_group && self.owner.is_none() && self.mode.is_none() && !self.whole
     }
 
     /// The declared owner, group and mode, with `-` for a value that is not declared.
@@ -98,13 +108,15 @@ impl DesiredAccess {
     }
 
     fn parts_for(&self, state: &PathState) -> [AccessPart; 3] {
-        self.parts(&state.me.0, &state.me.1)
+        let (session_uid, session_gid) = &state.me;
+        self.parts(session_uid, session_gid)
     }
 
     /// The differences from the access of an existing path.
     pub fn differs(&self, state: &PathState) -> Vec<AttributeDiff> {
         let mut differences = Vec::new();
         for part in self.parts_for(state).iter().filter(|part| part.managed) {
+            // The data may name an account by its name or by its number. For the mode, both are its text.
             let (name, number) = state.follow_links().1.part(part.name);
             if name.as_ref() != Some(&part.wanted) && number.as_deref() != Some(to_account_number(&part.wanted)) {
                 differences.push(part.to_diff(name.or(number).as_deref()));
@@ -120,10 +132,11 @@ impl DesiredAccess {
 
     /// The managed values as a diff without old values.
     pub fn given(&self) -> Vec<AttributeDiff> {
-        self.parts("0", "0").iter().filter(|part| part.managed).map(|part| part.to_diff(None)).collect()
+        self.parts(ROOT_ID, ROOT_ID).iter().filter(|part| part.managed).map(|part| part.to_diff(None)).collect()
     }
 
-    /// `OWNER GROUP MODE`, as arguments of functions in `common/base.sh`. `present` is the access of an existing path.
+    /// `OWNER GROUP MODE`, as arguments of shell functions. `present` is the access of an existing path, which keeps
+    /// the values that are not managed.
     pub fn script_arguments(&self, state: &PathState, present: Option<&PathAccess>) -> String {
         let arguments = self.parts_for(state).map(|part| match present.map(|present| present.part(part.name)) {
             Some((_, Some(number))) if !part.managed => number,
@@ -132,7 +145,8 @@ impl DesiredAccess {
         shell::join(arguments.iter().map(String::as_str))
     }
 
-    /// The change that gives the existing `path` this access. Its script names the path as `real`.
+    /// The change that gives the existing `path` this access. The plan shows `path`, and the script uses `real`, which
+    /// may be the same path with its symlinks resolved.
     pub fn build_change(&self, path: &str, real: &str, state: &PathState) -> ResourceChange {
         let attributes = self.differs(state);
         let arguments = self.script_arguments(state, Some(state.follow_links().1));
@@ -174,7 +188,7 @@ impl DesiredAccess {
 
     /// Adds the managed values to a wanted state.
     pub fn wanted(&self, into: &mut PlainValue) {
-        for part in self.parts("0", "0").into_iter().filter(|part| part.managed) {
+        for part in self.parts(ROOT_ID, ROOT_ID).into_iter().filter(|part| part.managed) {
             into.set(part.name, part.wanted);
         }
     }
@@ -184,9 +198,12 @@ impl DesiredAccess {
 /// bring a file that keeps its owner, so only the node can tell.
 pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, state: &PathState, facts: &Facts) {
     let Ok(folder) = facts.read::<PathState>(&path::request_parent(path)) else { return };
+    let (session_uid, _) = &state.me;
     let owner = match folder.follow_links().1.part("owner") {
-        (_, Some(number)) if number == state.me.0 => return,
-        _ if state.me.0 != "0" => return,
+        // The new file gets that owner anyway.
+        (_, Some(number)) if number == *session_uid => return,
+        // Only root can give a file away.
+        _ if session_uid != ROOT_ID => return,
         (name, number) => name.or(number).unwrap_or_else(|| "the owner of its folder".to_owned()),
     };
 

@@ -59,6 +59,8 @@ pub fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     }
 
     let attributes = FileAttributes::read(from)?;
+    // `from.content` is set if `source` or `template` names a file of the module. Otherwise, an absolute `source` is a
+    // file of the node.
     let node_source = attributes.source.as_deref().filter(|source| from.content.is_none() && source.starts_with('/'));
     let content = if node_source.is_some() { None } else { attributes.find_content(from)? };
     let has_content = content.is_some() || node_source.is_some();
@@ -69,8 +71,11 @@ pub fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
             .expected("expected `content`, `template`, or a `source` in the module"));
     }
 
+    // A file with a secret gets 0600, or 0640 if it has a group.
     let default_mode = from.secrets.choose_file_mode(attributes.ownership.group.is_some());
-    let access = DesiredAccess::new(attributes.ownership, attributes.permissions.mode, default_mode, has_content);
+    // If suil owns the content, the default owner, group and mode also apply to an existing file.
+    let enforces_defaults = has_content;
+    let access = DesiredAccess::new(attributes.ownership, attributes.permissions.mode, default_mode, enforces_defaults);
     let kept_lines = attributes.keep_lines.map(|pattern| KeptLines::new(from, &pattern, content.as_ref()));
     let mut file = FileResource {
         sha256: content.as_ref().map(FileContent::sha256),

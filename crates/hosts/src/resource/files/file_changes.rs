@@ -1,4 +1,7 @@
 //! Compares a file with the state of its path, and builds the changes that write it, set its access or remove it.
+//!
+//! The "access" is the owner, group and mode. A file is "brought" if an earlier operation of the plan may create it,
+//! such as the installation of a package. `real` is the path without symlinks, which the scripts use.
 
 use super::ChangeResult;
 use super::file::{FileResource, LONGEST_SHOWN_TEXT, decode_text};
@@ -33,6 +36,7 @@ impl FileResource {
         if self.keep && !state.is_missing() {
             return Ok(Vec::new());
         }
+        // A file with a secret that gets a new group also needs a mode that lets this group read it.
         if let Some(access) = self.access.admit_new_group(state) {
             return FileResource { access, ..self.clone() }.compare_found(state, facts, effects, force);
         }
@@ -42,7 +46,6 @@ impl FileResource {
             return Ok(Vec::new());
         }
 
-        // `real` is the path without symlinks, which the scripts use.
         let real = path::resolve_links(self, &self.path, state)?;
         let parent_note = path::check_parent(self, &self.path, facts, effects)?;
         let mut change = if state.is_missing() {
@@ -53,6 +56,7 @@ impl FileResource {
             self.access.build_change(&self.path, real, state)
         };
 
+        // `judged_then` is a line in the plan about a check that is only possible when the operation runs.
         change.judged_then = if is_written { parent_note.or(self.describe_content_check(facts)) } else { parent_note };
         change.guards_access = state.is_access_path(&self.path);
         change.brings = vec![Effect::Path(self.path.clone())];
@@ -70,13 +74,14 @@ impl FileResource {
         let is_brought = effects.may_bring_file(&self.path);
         let replaces_brought_file = is_brought && self.content.is_some() && !self.keep;
 
-        let mut change = if replaces_brought_file && !self.access.whole {
+        let keeps_undeclared_access = !self.access.whole;
+        let mut change = if replaces_brought_file && keeps_undeclared_access {
             self.inherit_access(self.write(state, real, self.access.given()), real)
         } else {
             self.write(state, real, self.access.new_attributes(state))
         };
         if replaces_brought_file {
-            // The plan has promised a new file, and has not named the target of a link that a package brings.
+            // If the package brings a symlink, the link itself is replaced, because the plan has not named its target.
             change.preparation = allow_replacing_link(real);
             if self.is_named_after_new_package(effects) {
                 change.remarks.push(("note", "may replace the package's file".to_owned()));
@@ -86,6 +91,7 @@ impl FileResource {
             give_to_folder_owner(&mut change, real, state, facts);
         }
 
+        // A new home gets files from /etc/skel.
         let may_exist = is_brought || effects.may_bring_skeleton(&self.path);
         if may_exist { self.spare_brought_file(change, real) } else { change }
     }
@@ -95,6 +101,7 @@ impl FileResource {
         let new_mode = self.access.default_mode;
         let (mode_line, path, given) = (format_new_mode(new_mode), shell::quote(real), self.access.format_given());
         let choice = format!("{mode_line}choose_access {path} {given}\n");
+        // The shell function `choose_access` sets these variables.
         let access = r#""$given_owner" "$given_group" "$given_mode""#;
         change.action.code =
             ActionCode::Script(build_put_script(real, access, self.validate.as_deref(), Some(&choice)));
@@ -105,7 +112,7 @@ impl FileResource {
         change
     }
 
-    /// The note of a new content: it changes no setting, or a command will check it.
+    /// The line of the plan for a new content: it changes no setting, or a command will check it.
     fn describe_content_check(&self, facts: &Facts) -> Option<ChangeNote> {
         let test = self.request_unchanged_test().and_then(|request| facts.read::<TestFact>(&request).ok());
         if test.is_some_and(|test| test.has_passed()) {
@@ -118,25 +125,29 @@ impl FileResource {
     /// /etc/NAME/NAME.conf.
     fn is_named_after_new_package(&self, effects: &PlannedEffects) -> bool {
         let Some(in_etc) = self.path.strip_prefix("/etc/") else { return false };
-        let is_users_folder = [".d/", "-available/", "-enabled/"].iter().any(|folder| in_etc.contains(folder));
+        let is_drop_in = [".d/", "-available/", "-enabled/"].iter().any(|folder| in_etc.contains(folder));
         let name = in_etc.trim_start_matches("default/").split(['/', '.']).next().unwrap_or(in_etc);
 
         let has_name = |effect: &Effect| match effect {
             Effect::NewPackage(package) => package == name || package.split('-').next() == Some(name),
             _ => false,
         };
-        !is_users_folder && !self.place().is_some_and(is_stock_place) && effects.brought.iter().any(has_name)
+        let is_from_stock_module = self.place().is_some_and(is_stock_place);
+        !is_drop_in && !is_from_stock_module && effects.brought.iter().any(has_name)
     }
 
+    /// Plans the file as if its path were missing, and then turns that into the replacement of the symlink.
     fn replace_link(&self, link: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let nothing = PathState { other_links: link.other_links, me: link.me.clone(), ..PathState::default() };
         let file = FileResource { keep: false, write_verb: "replace the symlink".to_owned(), ..self.clone() };
 
-        let mut changes = file.compare_found(&nothing, facts, effects, false)?;
+        let force = false;
+        let mut changes = file.compare_found(&nothing, facts, effects, force)?;
         for change in &mut changes {
             change.verb = OperationVerb::Change;
             change.diff.attributes.insert(0, AttributeDiff::new("target", link.target.as_deref(), None));
             change.guards_access |= link.is_access_path(&self.path);
+            // No content is replaced, so an undo needs only the symlink.
             change.replaces.clear();
             change.undo = Undo::saves([NodeState::Entry(self.path.clone())]);
         }
@@ -156,6 +167,7 @@ impl FileResource {
         self.is_json && parse(wanted).is_some_and(|wanted| parse(old) == Some(wanted))
     }
 
+    /// The change that uploads the content. `attributes` are the differences of the access, for the plan.
     fn write(&self, state: &PathState, real: &str, mut attributes: Vec<AttributeDiff>) -> ResourceChange {
         let is_new = state.is_missing();
         let differs = self.content_differs(state);
@@ -178,6 +190,7 @@ impl FileResource {
             ..ResourceChange::default()
         };
         let backup = if differs && !is_new { self.plan_backup(&mut change, real, state) } else { None };
+        // If the content of a large file stays the same, an undo needs no copy of it.
         if !differs && state.size > LONGEST_SHOWN_TEXT {
             change.undo.states.push(NodeState::Access(self.path.clone()));
         } else {
@@ -194,6 +207,7 @@ impl FileResource {
 
     fn to_replaced_file(&self, state: &PathState) -> ReplacedFile {
         match self.backup {
+            // With `backup: no`, the node does not keep the original.
             Some(false) => ReplacedFile::new(&self.path, FoundFile::Unwanted),
             _ => ReplacedFile::with_state(&self.path, state),
         }
@@ -248,12 +262,14 @@ impl FileResource {
         change.undo.states.extend((state.size <= LARGEST).then(|| NodeState::Entry(copy.clone())));
 
         // If the group or others lose the right to read the file, they must not read its copy either.
-        let closed = self.access.mode.zip(state.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
-        let mode = closed.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
+        let narrowed_mode =
+            self.access.mode.zip(state.follow_links().1.mode).filter(|(new, old)| old & !new & 0o044 != 0);
+        let mode = narrowed_mode.map(|(new, old)| format!(" {:o}", old & (new | 0o700))).unwrap_or_default();
         Some(format!("(back_up_file {}{mode})\n", shell::join([real, &copy])))
     }
 }
 
+/// The line of shell code that lets `put_file` replace a symlink at `path`, which it otherwise refuses.
 fn allow_replacing_link(path: &str) -> String {
     format!("put_replaced_link={}\n", shell::quote(path))
 }

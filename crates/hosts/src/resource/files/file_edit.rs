@@ -79,7 +79,8 @@ pub trait ContentRewrite: Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// For a `line` without `match`: the first word of its line, which is usually the name of a setting.
+    /// For a `line` without `match`: the first word of its line, which is usually the name of a setting. With this
+    /// method and the next, suil recognises a later version of the same edit.
     fn find_first_word(&self) -> Option<&str> {
         None
     }
@@ -101,7 +102,9 @@ pub(super) fn build_edit(
     options: EditOptions,
     rewrite: impl ContentRewrite + 'static,
 ) -> BuiltResource {
-    let new_file_mode = common.declaration.secrets.choose_file_mode(false);
+    // A new file gets a stricter mode if the edit has a secret.
+    let has_group = false;
+    let new_file_mode = common.declaration.secrets.choose_file_mode(has_group);
     Ok(Arc::new(FileEdit { common, path, options, new_file_mode, rewrite: Arc::new(rewrite) }))
 }
 
@@ -152,8 +155,9 @@ impl Resource for FileEdit {
         let is_new = state.is_missing();
         path::reject_stray_link(self, &state)?;
         if self.is_content_unknown(&state, effects) {
-            return Ok(vec![self.build_edit_on_node(effects)]);
+            return Ok(vec![self.plan_edit_on_node(effects)]);
         }
+        // A missing file has nothing to remove.
         if is_new && !self.rewrite.present() {
             return Ok(Vec::new());
         }
@@ -166,10 +170,11 @@ impl Resource for FileEdit {
 
         let real = path::resolve_links(self, &self.path, &state)?;
         let parent_note = if is_new { path::check_parent(self, &self.path, facts, effects)? } else { None };
-        let mut change = self.build_upload(&state, real, after);
+        let mut change = self.plan_upload(&state, real, after);
         change.judged_then = parent_note.or(self.options.validation.command.as_deref().map(ChangeNote::validated_by));
 
-        if is_new && self.new_file_mode != USUAL_FILE_MODE {
+        let has_secret = self.new_file_mode != USUAL_FILE_MODE;
+        if is_new && has_secret {
             change.diff.add("mode", None, Some(&path::format_mode(self.new_file_mode)));
             if !self.declaration().secrets.has_declared_access {
                 file_access::give_to_folder_owner(&mut change, real, &state, facts);
@@ -212,9 +217,12 @@ impl FileEdit {
     fn is_content_unknown(&self, state: &PathState, effects: &PlannedEffects) -> bool {
         let adds_text = self.rewrite.present();
         match state.follow_links().0 {
+            // An earlier operation writes a content that is not known yet, such as another edit on the node.
             _ if effects.has(&Effect::Unread(self.path.clone())) => true,
+            // An earlier operation, such as an archive, fills a folder above the file.
             PathType::Missing if effects.is_filled(&self.path) => true,
             PathType::Missing if self.options.create && adds_text => false,
+            // A new home gets files from /etc/skel.
             PathType::Missing => effects.may_bring_skeleton(&self.path) || (adds_text && effects.any_package()),
             // An earlier operation writes a content that is too large to be read here.
             PathType::File => find_content(state).is_none() && effects.has(&Effect::Path(self.path.clone())),
@@ -248,11 +256,13 @@ impl FileEdit {
     }
 
     /// The change that uploads the edited content to `real`, the path without symlinks.
-    fn build_upload(&self, state: &PathState, real: &str, after: Vec<u8>) -> ResourceChange {
+    fn plan_upload(&self, state: &PathState, real: &str, after: Vec<u8>) -> ResourceChange {
         let (is_new, target) = (state.is_missing(), shell::quote(real));
         let planned_sha256 = if is_new { "missing" } else { state.sha256.as_deref().unwrap_or("missing") };
         let (staging, validation) = (build_staging_script(), self.format_validation(real));
         let mode = if is_new { file_access::format_new_mode(self.new_file_mode) } else { String::new() };
+        // `unchanged` fails if the file has changed since the plan. `put_file` replaces the file by the upload, `$1`,
+        // and `- - -` keeps the owner, group and mode.
         let script =
             format!("{staging}unchanged {target} {planned_sha256}\n{validation}{mode}put_file \"$1\" {target} - - -\n");
 
@@ -272,9 +282,13 @@ impl FileEdit {
     }
 
     /// The change that lets the node edit a file which an earlier operation brings.
-    fn build_edit_on_node(&self, effects: &PlannedEffects) -> ResourceChange {
+    fn plan_edit_on_node(&self, effects: &PlannedEffects) -> ResourceChange {
         let (edit, path) = (&self.rewrite, shell::quote(&self.path));
+        // `bringer` is a phrase such as "a package".
         let (bringer, _) = path::name_bringer(&self.path, effects);
+
+        // The script opens the file, writes the edited content to a new file beside it (descriptor 9), validates that,
+        // and moves it into place.
         let mut script = format!(
             "[ -f {path} ] || fail {failure}\ntarget=$(end_of_links {path}) || exit 1\nset -- \"$target.suil-$$\"\n\
              {staging}go_beside \"$target\"\nopen_entry\nstage_file \"$entry.suil-$$\"\n\
@@ -284,14 +298,17 @@ impl FileEdit {
             command = edit.to_shell_command(OPENED_FILE),
             validation = self.format_validation(&self.path),
         );
+        // The filled folder may lack the file. `rewrite PATH :` then creates an empty one.
         if self.options.create && edit.present() && effects.is_filled(&self.path) {
             let mode = file_access::format_new_mode(self.new_file_mode);
             script.insert_str(0, &format!("{mode}[ -e {path} ] || rewrite {path} :\n"));
         }
 
+        // An edit that adds text also runs if the file is missing, so that the script creates the file or reports it.
         let file_test = if edit.present() { format!("[ ! -f {path} ] ||") } else { format!("[ -f {path} ] &&") };
         let is_needed = format!("{file_test} edit_differs {path} {}", edit.to_shell_command(&path));
 
+        // The plan shows what the edit would add to an empty file. `covers` has lines to show in another form.
         let added = edit.rewrite(&[]).ok().filter(|added| !added.is_empty()).and_then(|added| decode_text(&added));
         let covers = edit.describe_undecided_line().collect_map();
         let text = added.map(|after| TextDiff { after, covers, shared: true, is_excerpt: true, ..TextDiff::default() });
@@ -346,6 +363,8 @@ pub fn join_lines<'a>(lines: impl IntoIterator<Item = &'a [u8]>, end: &[u8]) -> 
 }
 
 /// The lines that a file, a unit or an edit writes. For a whole file, they keep their order.
+///
+/// The lines of an edit are found by applying it to an empty file.
 pub fn list_written_lines(resource: &dyn Resource, facts: &Facts) -> Vec<String> {
     match resource.hashed_contents().first() {
         Some(content) if !is_edit(resource) => String::from_utf8_lossy(content).lines().map(str::to_owned).collect(),

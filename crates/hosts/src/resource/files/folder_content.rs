@@ -12,7 +12,7 @@ use suil_base::core::{plural::format_count, shell};
 
 const STRAYS_FACT: &str = "strays";
 
-/// The kind of an entry in `only` which says that the others come from the source of a `tree`.
+/// `tree` copies a folder of a module to the node. It marks its `only` with an entry of this kind.
 pub const OF_TREE: &str = "tree";
 
 /// The number of paths that a plan lists.
@@ -21,13 +21,14 @@ const SHOWN_PATHS: usize = 100;
 /// The most that the undo journal saves for one removal. `journal_most_kib` on the node has the same value.
 const JOURNAL_KIB: u64 = 10 * 1024;
 
-/// A list of paths on a node, relative to a folder. It is the answer of `fact_list`.
+/// A list of paths on a node, relative to a folder, as the shell function `fact_list` reports it.
 #[derive(Debug, Default)]
 pub struct PathList {
+    /// The number of all paths.
     pub count: usize,
     /// Sorted. If there are too many, some are missing.
     pub paths: Vec<String>,
-    /// True if the journal can keep all of them, with their content.
+    /// True if the undo journal can keep all of them, with their content.
     pub fits_journal: bool,
 }
 
@@ -50,6 +51,8 @@ impl Fields for PathList {
 }
 
 impl PathList {
+    /// The node saves what is removed in both cases. With `of_removals`, the plan adds that it may be too large for
+    /// that.
     pub fn build_removal_undo(&self) -> Undo {
         if self.fits_journal { Undo::saves([NodeState::Removals]) } else { Undo::of_removals() }
     }
@@ -119,12 +122,13 @@ impl ExclusiveFolder {
             return Cow::Borrowed(self);
         }
 
+        // `list` has the resources that suil has managed on the node. The lost ones are no longer in the tree.
         let lost = |kind| list.list_kind(kind).map(ResourceId::name).filter(|path| self.removes(path));
         let lost_files = lost(file::KIND.name).filter(|path| !is_placeholder_file(path));
-        let filled: BTreeSet<&str> = lost_files.flat_map(path::list_folders_above).collect();
+        let once_filled: BTreeSet<&str> = lost_files.flat_map(path::list_folders_above).collect();
 
         let mut spared = self.clone();
-        let empty = lost(directory::KIND.name).filter(|folder| !filled.contains(folder));
+        let empty = lost(directory::KIND.name).filter(|folder| !once_filled.contains(folder));
         spared.kept.extend(empty.filter_map(|folder| folder.get(self.folder.len() + 1..)).map(str::to_owned));
         spared.kept.sort();
         Cow::Owned(spared)
@@ -141,6 +145,7 @@ impl ExclusiveFolder {
         let is_kept = |path: &str| self.kept.binary_search_by(|kept| kept.as_str().cmp(path)).is_ok();
 
         let prefix = format!("{inside}/");
+        // `kept` is sorted, so a path below `inside` would be the first one from `prefix` on.
         let next = self.kept.get(self.kept.partition_point(|kept| *kept < prefix));
         let contains_kept_path = next.is_some_and(|kept| kept.starts_with(&prefix));
         !is_kept(inside) && !list_parents(inside).any(is_kept) && !contains_kept_path
@@ -159,12 +164,14 @@ impl ExclusiveFolder {
         let mut paths = reported.paths.clone();
         paths.retain(|path| spared.removes(&to_absolute(path)));
 
-        let loses_files = |point: &str| paths.iter().any(|path| is_below(&to_absolute(path), point));
+        let loses_files = |mount_point: &str| paths.iter().any(|path| is_below(&to_absolute(path), mount_point));
         let request = mounts_below::request_inner_mounts(&self.folder);
         let mounts = mounts_below::MountsBelow::read(resource, &self.folder, &request, facts, effects)?;
-        mounts.reject(|point| point != self.folder && loses_files(point))?;
+        // Refuse to remove files below an inner mount point, or from the source of a mount.
+        mounts.reject(|mount_point| mount_point != self.folder && loses_files(mount_point))?;
         mounts.reject_removal(|path| spared.removes(path) && loses_files(path))?;
 
+        // The node has not listed all strays, so the plan could not name what it removes.
         if reported.count > reported.paths.len() {
             let help = if self.is_of_tree {
                 "to keep a subfolder, give the source a folder of that name with only a `.gitkeep`. \
@@ -201,7 +208,8 @@ impl ExclusiveFolder {
 
     /// The change that removes what an earlier operation adds to the folder.
     pub fn build_expected_removal(&self, effects: &PlannedEffects) -> ResourceChange {
-        let (bringer, judged) = path::name_bringer(&format!("{}/", self.folder), effects);
+        // Two phrases for the plan: what may add files, such as "a package", and when that is known.
+        let (bringer, when_known) = path::name_bringer(&format!("{}/", self.folder), effects);
         let arguments = shell::join([self.folder.as_str(), &self.kept.join("\n")]);
         ResourceChange {
             verb: OperationVerb::Remove,
@@ -209,7 +217,7 @@ impl ExclusiveFolder {
             action: OperationAction::script(format!("remove_strays {arguments}\n")),
             undo: Undo::of_removals(),
             guard: Some(CommandGuard::only_if(&format!("has_strays {arguments}"), "nothing was added")),
-            judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
+            judged_then: Some(ChangeNote::Precondition(when_known.to_owned())),
             guards_access: access_paths::contains_access_path(&self.folder),
             ..ResourceChange::default()
         }

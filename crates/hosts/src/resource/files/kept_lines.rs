@@ -4,12 +4,14 @@ use crate::resource::shared::{FileContent, ResourceAttributes};
 use regex::Regex;
 use suil_base::core::Problem;
 
-/// The kept lines are inserted after this line of the content. In the written file, an empty line follows them.
+/// The kept lines are inserted after this line of the content. In the written file, an empty line follows them. If no
+/// line is kept, the marker is left out.
 const MARKER: &str = "# Kept from the earlier file:";
 
 #[derive(Clone, Debug)]
 pub struct KeptLines {
     pattern: Regex,
+    /// The declared content, with the marker.
     content: String,
 }
 
@@ -26,6 +28,7 @@ impl KeptLines {
 
         if let Some(FileContent::Bytes(bytes)) = content
             && let Ok(text) = str::from_utf8(bytes)
+            // The first line is needed to recognise a file that suil wrote.
             && text.lines().skip(1).any(|line| line == MARKER)
         {
             return Ok(KeptLines { pattern, content: text.to_owned() });
@@ -41,7 +44,8 @@ impl KeptLines {
         let old_text = String::from_utf8_lossy(old_content);
         let is_from_suil = old_text.lines().next() == self.content.lines().next();
         let lines = old_text.lines().skip_while(|line| is_from_suil && *line != MARKER);
-        let lines = lines.take_while(|line| !(is_from_suil && line.is_empty()));
+        let ends_kept_section = |line: &str| is_from_suil && line.is_empty();
+        let lines = lines.take_while(|line| !ends_kept_section(line));
         let kept = lines.filter(|line| !line.is_empty() && *line != MARKER && self.pattern.is_match(line));
         let kept: String = kept.flat_map(|line| [line, "\n"]).collect();
 

@@ -38,7 +38,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let attributes = LineAttributes::read(from)?;
     let path = from.absolute_path("path", from.name)?;
 
-    // Two declarations for the same place in a file are the same resource, so that conflicts are found.
+    // The id has the pattern, or else the line. So two declarations for the same line of a file are the same resource,
+    // and their conflict is found.
     let key = match (&attributes.line, &attributes.pattern) {
         (Some(line), None) => line.as_str(),
         (line, Some(pattern)) if line.is_some() || attributes.ensure.is_absent() => pattern.as_str(),
@@ -125,10 +126,12 @@ impl ContentRewrite for LineAttributes {
         self.ensure.is_present()
     }
 
+    /// The attributes that would take the edit back. `earlier` is the line that it has replaced.
     fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
         let absent = ("ensure", "absent".to_owned());
         Some(match earlier {
             Some(line) => vec![("match", format!("^{}$", regex::escape(self.line()))), ("line", line.to_owned())],
+            // The id has the pattern, so the line to remove must be named.
             None if self.pattern.is_some() => vec![("line", self.line().to_owned()), absent],
             None => vec![absent],
         })
@@ -156,6 +159,7 @@ impl ContentRewrite for LineAttributes {
         self.line().split([' ', '\t', '=']).find(|word| !word.is_empty())
     }
 
+    /// The same edit for the node, if the plan does not know the content of the file.
     fn to_shell_command(&self, path: &str) -> String {
         let [pattern, after] = [&self.pattern, &self.after].map(|regex| regex.as_ref().map_or("", Regex::as_str));
         if !self.present() {

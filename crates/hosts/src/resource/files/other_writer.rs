@@ -5,8 +5,8 @@ use crate::resource::shared::path::is_below;
 use crate::resource::shared::{ChangeNote, PlannedEffects, Resource};
 use suil_base::core::Problem;
 
-/// `finding` is the node's sentence about who can change which folder; it is empty if nobody can. Returns a note
-/// instead of a problem if an earlier operation may take that access away.
+/// `finding` is the node's sentence about who can change which folder; it is empty if nobody can. If an earlier
+/// operation may take that access away, returns a line for the plan instead of a problem.
 pub fn check_other_writer(
     resource: &dyn Resource,
     owner: &str,
@@ -17,7 +17,8 @@ pub fn check_other_writer(
         return Ok(None);
     }
 
-    // An earlier change of a folder above it may correct the permissions.
+    // `settled` has the resources that the plan changes earlier. A change of this folder, or of one above it, may
+    // correct the permissions.
     let mut above = effects.settled.iter().filter(|earlier| is_below(resource.name(), earlier.name()));
     if above.any(|earlier| ["directory", "archive", "checkout"].contains(&earlier.kind())) {
         return Ok(Some(ChangeNote::Advice(format!("it fails if {finding} then"))));

@@ -27,19 +27,20 @@ pub fn find_conflicts<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resour
     }
     problems.extend(find_access_conflicts(&by_path));
 
-    for owner in &resources {
-        let Some(folder) = find_exclusive_folder(owner.as_ref()) else { continue };
+    // A folder with `only` must not remove the path of another resource.
+    for directory in &resources {
+        let Some(folder) = find_exclusive_folder(directory.as_ref()) else { continue };
         let is_lost = |other: &dyn Resource| other.id().footprint().paths.iter().any(|path| folder.removes(path));
         for other in resources.iter().filter(|other| other.is_wanted() && is_lost(other.as_ref())) {
-            let what = format!("`{}` would remove the path of `{}`", owner.id(), other.id());
+            let what = format!("`{}` would remove the path of `{}`", directory.id(), other.id());
             let problem = Problem::new(what).expected("expected this resource in `only` of the folder");
-            problems.push(path::add_place(owner.as_ref(), problem));
+            problems.push(path::add_place(directory.as_ref(), problem));
         }
     }
     problems
 }
 
-/// The resources by the path that they own.
+/// The resources by their path. The claim says what each one owns: the whole path, its owner and mode, or some lines.
 type ResourcesByPath<'a> = BTreeMap<&'a str, Vec<(&'a dyn Resource, PathClaim)>>;
 
 /// Resources in a folder with `recursive` that want another owner, group or mode than the folder.
@@ -52,6 +53,7 @@ fn find_access_conflicts(by_path: &ResourcesByPath<'_>) -> Problems {
             continue;
         }
 
+        // The paths are sorted, so all paths in the folder follow each other.
         let start = format!("{path}/");
         let inside = by_path.range::<str, _>((Bound::Included(start.as_str()), Bound::Unbounded));
         let inside = inside.take_while(|(inner, _)| inner.starts_with(&start)).flat_map(|(_, claims)| claims);

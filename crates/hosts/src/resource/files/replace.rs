@@ -53,7 +53,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let ReplaceAttributes { pattern, text, with, count, validation } = Attributes::read(from)?;
     let path = from.absolute_path("path", from.name)?;
 
-    // `with` is a reserved word in Starlark, so a call can only pass it as `**{"with": …}`.
+    // The attribute has two names, because `with` is a reserved word in the language of modules. Messages use the name
+    // that the user has written.
     let text_key = if text.is_some() { "text" } else { "with" };
     let expected = "expected `text = \"…\"`, which may be empty";
     let text = text.xor(with).ok_or_else(|| from.problem("it needs exactly one new text").expected(expected))?;
@@ -80,6 +81,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
 fn read_pattern(given: &GivenAttribute<'_>) -> Result<Regex, Problem> {
     let pattern = build_regex(given, RegexBuilder::new(&given.text()?).multi_line(true))?;
+    // A pattern that matches the empty text would match again after every replacement.
     if pattern.is_match(b"") {
         return Err(given.problem("finds nothing at all, too").expected("expected at least one character"));
     }
@@ -91,6 +93,7 @@ fn parse_replacement(text: &str) -> Vec<ReplacementPart> {
     let mut parts = Vec::new();
     let mut chars = text.chars().peekable();
     while let Some(c) = chars.next() {
+        // After a backslash, take the next character too if it is a digit or a second backslash.
         let escaped = chars.next_if(|next| c == '\\' && matches!(next, '0'..='9' | '\\'));
         let group = escaped.and_then(|digit| digit.to_digit(10));
         parts.push(group.map_or(ReplacementPart::Character(c), |group| ReplacementPart::Group(group as usize)));
@@ -133,6 +136,7 @@ impl ContentRewrite for ReplaceEdit {
         wanted.set("text", &self.text);
     }
 
+    /// A replacement always counts as adding text. It has no `ensure`.
     fn present(&self) -> bool {
         true
     }

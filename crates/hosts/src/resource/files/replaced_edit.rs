@@ -1,4 +1,5 @@
-//! Recognises that an edit in the data is the new version of an edit that the node remembers.
+//! Recognises that an edit in the data, such as a `line` or a `replace`, is the new version of an edit that the node
+//! remembers.
 
 use super::file_edit::find_edit;
 use crate::resource::shared::Resource;
@@ -13,8 +14,11 @@ pub fn is_replaced_by(remembered: &RememberedEdit, new: &dyn Resource) -> bool {
     let Ok(old) = remembered.to_resource() else { return false };
     let (Some((_, old_edit)), Some((_, new_edit))) = (find_edit(&*old), find_edit(new)) else { return false };
 
+    // A `replace` keeps its id when its new text changes. Other kinds have no replacement, and overwrite their old
+    // text.
     if new_id == *old_id {
         return old_edit.find_replacement() != new_edit.find_replacement();
     }
+    // A `line` without `match` gets a new id with each text. `Port 23` is the new version of `Port 22`.
     old.is_wanted() && old_edit.find_first_word().is_some_and(|word| new_edit.find_first_word() == Some(word))
 }

@@ -33,11 +33,14 @@ struct Reversal {
 pub enum EditState {
     /// The file still has the edit. The value is the content of the file without it.
     InForce(Vec<u8>),
+    /// The file no longer has the edit, or the edit never changed it.
     Gone,
+    /// Someone has changed the lines of the edit, so suil leaves them alone.
     ChangedOnNode,
 }
 
-/// Returns pairs of line ranges in `old` and `new`: the equal ranges, or else the differing ones. Ignores line ends.
+/// Compares two texts. Returns pairs of line ranges in `old` and `new`: the equal ranges with `are_equal`, or else the
+/// differing ones. Ignores line ends.
 fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Range<usize>)> {
     let [old, new] = [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| trim_line_end(line))));
     let ranges = diff_items(&old, &new).into_iter().map(|step| step.as_tag_tuple());
@@ -47,7 +50,8 @@ fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Ra
 /// The lines of `old` that `new` lacks.
 fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
     let lines = split_lines(old);
-    align(&lines, &split_lines(new), false)
+    let are_equal = false;
+    align(&lines, &split_lines(new), are_equal)
         .into_iter()
         .filter_map(|(range, _)| lines.get(range))
         .flatten()
@@ -56,7 +60,7 @@ fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
 }
 
 /// Finds a single added line that has since changed places with the line above it. A diff may report either of the two
-/// lines as the one that moved.
+/// lines as the one that moved. `then` is the file right after the edit, and `added` is a range in it.
 fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Option<usize> {
     let [above, line] = then.get(added.start.checked_sub(1)?..added.end)? else { return None };
     let position = now.iter().position(|other| other == line)?;
@@ -65,12 +69,14 @@ fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Opt
 
 impl RevertedEdit {
     /// Returns `None` if the edit does not fit the earlier text.
+    /// `before` is the content of the file from before the first edit.
     pub fn new(edit: Arc<dyn Resource>, before: &[u8], removes_empty_file: bool) -> Option<RevertedEdit> {
         let mut file = find_edit(&*edit)?.0.clone();
         let after = file.rewrite.rewrite(before).ok()?;
         let reversal = Arc::new(Reversal { original: file.rewrite, before: before.to_vec(), after });
 
         file.rewrite = reversal.clone();
+        // The edit is no longer declared, so it has no place in the data and needs nothing.
         file.common = CommonAttributes { place: None, needs: Vec::new(), ..file.common };
         Some(RevertedEdit { file, reversal, removes_empty_file })
     }
@@ -101,7 +107,9 @@ impl RevertedEdit {
         let is_public = is_readable_by_all(self, facts) && !NodeMemory::read(facts).has_secret_in(&self.file.path);
         let lines = self.reversal.list_restored_lines().into_iter();
         let lines = lines.map(|line| String::from_utf8_lossy(trim_line_end(line)).into_owned());
-        lines.filter(|line| !is_public || !cover_possible_secrets(line, false).is_empty()).collect()
+        let is_written_by_suil = false;
+        let may_have_secret = |line: &str| !cover_possible_secrets(line, is_written_by_suil).is_empty();
+        lines.filter(|line| !is_public || may_have_secret(line)).collect()
     }
 
     /// Returns the state of the file if it is to be removed, because nothing is left in it without the edit.
@@ -123,6 +131,8 @@ impl Reversal {
             return EditState::Gone;
         }
 
+        // If repeating the edit changes nothing, the file still has it. If it replaces the same lines as the first
+        // time, those lines are back.
         if edited_again == now {
             self.revert(now).map_or(EditState::ChangedOnNode, EditState::InForce)
         } else if list_replaced_lines(now, &edited_again) == self.list_restored_lines() {
@@ -138,19 +148,23 @@ impl Reversal {
         let line_end = choose_line_end(&lines);
 
         // `locate` finds the current position of a line of `after`.
-        let unchanged = align(&after, &lines, true);
+        let are_equal = true;
+        let unchanged = align(&after, &lines, are_equal);
         let locate = |line: usize| {
             let (then, now) = unchanged.iter().find(|(then, _)| then.contains(&line))?;
             Some(now.start + line - then.start)
         };
 
-        for (old, new) in align(&before, &after, false).into_iter().rev() {
+        // Put the `old` lines back in place of the `new` ones, from the end of the file, so that positions stay valid.
+        let are_equal = false;
+        for (old, new) in align(&before, &after, are_equal).into_iter().rev() {
             let mut added = match new.clone().map(locate).collect::<Option<Vec<usize>>>() {
                 None if old.is_empty() => vec![find_swapped_line(&after, &lines, &new)?],
                 positions => positions?,
             };
             let start = match added.first() {
                 Some(first) => *first,
+                // The edit has only removed lines. They return below the nearest earlier line that the file still has.
                 None => (0..new.start).rev().find_map(locate).map_or(0, |above| above + 1),
             };
 
@@ -159,7 +173,8 @@ impl Reversal {
                 let last = *added.last()?;
                 let next = lines.iter().skip(last + 1).map(|line| line.trim_ascii()).find(|line| !line.is_empty());
                 let has_neighbour = next.is_some_and(|line| !line.starts_with(b"["));
-                if has_neighbour || last - start >= added.len() {
+                let has_lines_between = last - start >= added.len();
+                if has_neighbour || has_lines_between {
                     added = vec![last];
                 }
             }
@@ -240,9 +255,11 @@ impl Resource for RevertedEdit {
             return Ok(vec![path::build_removal(&self.file.path, &state, path::RemovalCommand::File)]);
         }
 
-        let mut changes = self.file.compare(facts, effects, false)?;
+        let force = false;
+        let mut changes = self.file.compare(facts, effects, force)?;
         for change in &mut changes {
-            // The node cannot repeat this edit, so the operation fails if the file has changed.
+            // The `preparation` would let the node repeat the edit on a file that has changed since the plan. It cannot
+            // do that for a reversal, so the operation fails instead.
             change.preparation.clear();
             if let Some(text) = &mut change.diff.text {
                 text.covers.extend(self.list_private_lines(facts).into_iter().map(|line| (line, HIDDEN.to_owned())));

@@ -43,7 +43,7 @@ struct SettingEdit {
     value: String,
     section: Option<String>,
     separator: String,
-    /// True if the file's own separator replaces `separator`.
+    /// True for `separator: auto` if the path does not decide it. The file's own separator then replaces `separator`.
     follows_file: bool,
     comment: String,
     form: SettingForm,
@@ -75,6 +75,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         let which = if separator.is_empty() { "separator" } else { "comment" };
         return Err(from.attribute_problem(which, "is empty").expected("expected a text such as `=` or `#`"));
     }
+    // Only the files of SSH and similar ones have a blank separator.
     let form = match separator.trim() {
         "" => SettingForm::Blocks,
         _ if separator == "=" && is_read_by_shell(&path) => SettingForm::Shell,
@@ -94,7 +95,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         form,
         ensure: attributes.ensure,
     };
-    setting.check_read_back(from)?;
+    setting.check_recognised_again(from)?;
     build_edit(common, path, attributes.options, setting)
 }
 
@@ -136,11 +137,12 @@ impl SettingAttributes {
 /// Returns the separator, and whether it is only a fallback for a file whose own lines show no other separator.
 fn choose_separator(given: Option<&str>, path: &str, section: Option<&str>) -> (String, bool) {
     let is_in_block = section.is_some_and(|name| name.starts_with("Match ") || name.starts_with("Host "));
+    let (fixed, only_fallback) = (false, true);
     let (separator, follows_file) = match given {
-        Some(AUTOMATIC) if is_read_by_shell(path) => ("=", false),
-        Some(AUTOMATIC) if is_in_block || path.starts_with("/etc/ssh/") => (" ", false),
-        Some(AUTOMATIC) => (" = ", true),
-        given => (given.unwrap_or(" = "), false),
+        Some(AUTOMATIC) if is_read_by_shell(path) => ("=", fixed),
+        Some(AUTOMATIC) if is_in_block || path.starts_with("/etc/ssh/") => (" ", fixed),
+        Some(AUTOMATIC) => (" = ", only_fallback),
+        given => (given.unwrap_or(" = "), fixed),
     };
     (separator.to_owned(), follows_file)
 }
@@ -151,10 +153,11 @@ fn is_blank(byte: &u8) -> bool {
 
 impl SettingEdit {
     /// Refuses a setting whose line or header the next comparison would not recognise.
-    fn check_read_back(&self, from: &ResourceAttributes<'_>) -> Result<(), Problem> {
+    fn check_recognised_again(&self, from: &ResourceAttributes<'_>) -> Result<(), Problem> {
         let line = self.build_line();
         let has_value = self.find_value(line.as_bytes()) == Some(self.value.as_bytes());
-        if !has_value || self.read_header(line.as_bytes()).is_some() || line.starts_with(&self.comment) {
+        let looks_like_header = self.read_header(line.as_bytes()).is_some();
+        if !has_value || looks_like_header || line.starts_with(&self.comment) {
             return Err(from
                 .problem("its line would not be read as this setting")
                 .expected("expected a `key` that begins neither a section nor a comment"));
@@ -188,6 +191,7 @@ impl SettingEdit {
         let comment = self.comment.as_bytes();
         let after_value = self.find_value(line).and_then(|value| value.strip_prefix(self.value.as_bytes()));
         let is_comment = |text: &[u8]| text.first().is_some_and(is_blank) && text.trim_ascii().starts_with(comment);
+        // For a shell, `KEY = value` does not set the variable, so only the exact form counts.
         let is_valid = self.form != SettingForm::Shell || line.trim_ascii().starts_with(self.build_line().as_bytes());
         is_valid && after_value.is_some_and(|text| text.is_empty() || is_comment(text))
     }
@@ -233,7 +237,8 @@ impl SettingEdit {
             rest = inner;
         }
         let is_sentence = self.form == SettingForm::Blocks && rest.first().is_some_and(is_blank);
-        rest.len() < line.len() && !is_sentence && self.find_value(rest).is_some()
+        let is_commented = rest.len() < line.len();
+        is_commented && !is_sentence && self.find_value(rest).is_some()
     }
 
     /// The positions of the lines that belong to the wanted section, including its headers.
@@ -241,10 +246,10 @@ impl SettingEdit {
         let wanted = self.section.as_ref().and_then(|section| self.read_header(self.build_header(section).as_bytes()));
         let ignores_sections = self.form == SettingForm::Flat && wanted.is_none();
 
-        let (mut current, mut positions) = (None, Vec::new());
+        let (mut current_section, mut positions) = (None, Vec::new());
         for (position, line) in lines.iter().enumerate() {
-            current = self.read_header(line).or(current);
-            if ignores_sections || current == wanted {
+            current_section = self.read_header(line).or(current_section);
+            if ignores_sections || current_section == wanted {
                 positions.push(position);
             }
         }
@@ -271,6 +276,7 @@ impl ContentRewrite for SettingEdit {
             return Ok(join_lines_except(&lines, &active, end));
         }
 
+        // The last line that sets the key is replaced. In the files of SSH, the earlier ones are removed.
         let replaced = active.pop().or_else(|| candidates.rfind(|at| self.is_commented_default(lines[*at])));
         let duplicates = if self.form == SettingForm::Blocks { active } else { Vec::new() };
 
@@ -280,6 +286,7 @@ impl ContentRewrite for SettingEdit {
         match (replaced, &header) {
             (Some(at), _) if self.has_wanted_value(lines[at]) => {}
             (Some(at), _) => lines[at] = &new_line,
+            // The section is missing. It is added at the end, after an empty line.
             (None, Some(header)) if section_lines.is_empty() => {
                 if lines.last().is_some_and(|line| !line.trim_ascii().is_empty()) {
                     lines.push(end);
@@ -311,6 +318,7 @@ impl ContentRewrite for SettingEdit {
         self.ensure.is_present()
     }
 
+    /// The attributes that would take the edit back. `earlier` is the line that it has replaced.
     fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
         let line = earlier.unwrap_or_default().as_bytes();
         let setting = if self.follows_file { &self.adapt_to(line) } else { self };
@@ -320,6 +328,7 @@ impl ContentRewrite for SettingEdit {
         })
     }
 
+    /// If the file does not exist yet, its separator is unknown, so the plan shows `KEY … VALUE` in place of the line.
     fn describe_undecided_line(&self) -> Option<(String, String)> {
         self.follows_file.then(|| (self.build_line(), format!("{} … {}", self.key, self.value)))
     }

@@ -1,5 +1,6 @@
 //! Finds the text that a file has between keys and values. `find_separator` in `files/edit.sh` has the same rules.
 
+/// The value of the attribute `separator` that lets suil choose.
 pub const AUTOMATIC: &str = "auto";
 
 /// A file without settings gets the first separator.
@@ -24,6 +25,7 @@ pub fn find_separator(content: &str, key: &str, comment: &str, has_sections: boo
         let is_commented = text.len() < line.len();
         match (name == key, is_commented) {
             (true, false) => Some((separator, OWN_LINE)),
+            // Without `=`, a comment that begins with the key may be a sentence.
             (true, true) if separator.contains('=') => Some((separator, COMMENTED_DEFAULT)),
             (_, true) => None,
             (false, false) => Some((separator, 1)),
@@ -33,13 +35,14 @@ pub fn find_separator(content: &str, key: &str, comment: &str, has_sections: boo
     let count = |separator: &&str| votes.iter().filter(|vote| vote.0 == *separator).map(|vote| vote.1).sum::<usize>();
 
     let allowed = SEPARATORS.into_iter().filter(|separator| !has_sections || *separator != " ");
+    // `max_by_key` returns the last of equal items, so the reversal lets the earlier separator win a tie.
     allowed.rev().max_by_key(count).unwrap_or(SEPARATORS[0])
 }
 
 /// Returns the name and the separator. Only `key` may have blanks in it.
 fn split_setting<'a>(line: &'a str, key: &str) -> Option<(&'a str, &'static str)> {
-    let known = if line.starts_with(key) { key.len() } else { 0 };
-    let (name, rest) = line.split_at(known + line.get(known..)?.find([' ', '\t', '=', ':'])?);
+    let key_length = if line.starts_with(key) { key.len() } else { 0 };
+    let (name, rest) = line.split_at(key_length + line.get(key_length..)?.find([' ', '\t', '=', ':'])?);
 
     let separator = match rest.chars().next()? {
         '=' => "=",
@@ -47,5 +50,6 @@ fn split_setting<'a>(line: &'a str, key: &str) -> Option<(&'a str, &'static str)
         _ if rest.trim_start().starts_with('=') => " = ",
         _ => " ",
     };
-    (!line.starts_with(['[', '#', ';', '/']) && !line.ends_with('{')).then_some((name, separator))
+    let is_header_or_comment = line.starts_with(['[', '#', ';', '/']) || line.ends_with('{');
+    (!is_header_or_comment).then_some((name, separator))
 }

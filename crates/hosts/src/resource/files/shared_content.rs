@@ -1,7 +1,8 @@
-//! Files that suil creates without owning their content: a `file` with `keep` or without a content, and a `download`
-//! without a digest. `--prune` removes such a file only if it has nothing but what suil wrote.
+//! "Shared" files, which suil creates without owning their content: a `file` with `keep` or without a content, and a
+//! `download` without a digest. `--prune` removes such a file only if it has nothing but what suil wrote.
 //!
-//! To tell, the list of managed resources on the node has an entry `content SHA256 PATH` for each such content.
+//! To tell, the list of managed resources on the node has an entry `content SHA256 PATH` for each such content. A
+//! resource in that list is "made" if suil has created it, and not just found it.
 
 use crate::resource::shared::node_memory::{ManagedList, MemoryUpdate};
 use crate::resource::shared::path::{self, ContentDetail, PathDigest, PathState};
@@ -21,7 +22,7 @@ pub fn is_crontab(path: &str) -> bool {
     CRONTABS.iter().any(|folder| path::is_below(path, folder))
 }
 
-/// True for a download whose content only the node can tell.
+/// True for a download without a digest.
 pub fn is_open_download(resource: &dyn Resource) -> bool {
     resource.kind() == "download" && resource.wanted_path().accepts_any_content
 }
@@ -44,14 +45,16 @@ pub fn list_own_digests(list: &ManagedList, path: &str) -> Vec<String> {
 }
 
 pub fn request_digest(path: &str) -> FactRequest {
+    // `Digest` carries the wanted digest, and there is none here.
     path::request_path(path, ContentDetail::Digest(""))
 }
 
 /// Adds the contents that `resources` give their shared files, and removes the entries that are no longer needed.
 pub fn update_contents(update: &mut MemoryUpdate, list: &ManagedList, resources: &[&Arc<dyn Resource>], facts: &Facts) {
     for (id, _, path) in list_entries(list) {
-        let is_listed = ["file", "download"].iter().any(|kind| list.is_made(&ResourceId::new(kind, path)));
-        if !is_listed || resources.iter().any(|other| other.name() == path && !is_shared(other.as_ref())) {
+        let is_file_made = ["file", "download"].iter().any(|kind| list.is_made(&ResourceId::new(kind, path)));
+        let is_no_longer_shared = resources.iter().any(|other| other.name() == path && !is_shared(other.as_ref()));
+        if !is_file_made || is_no_longer_shared {
             update.remove(id.clone());
         }
     }
@@ -70,9 +73,12 @@ pub fn update_contents(update: &mut MemoryUpdate, list: &ManagedList, resources:
         let before = read_digest(&simulated, path);
         let is_missing = read_answer(&simulated, path).is_some_and(|answer| answer.is_missing());
         let has_only_own_content = is_made && before != UNKNOWN && known.iter().any(|(_, sha256, _)| *sha256 == before);
-        if is_missing || (is_made && known.is_empty()) {
+        // If suil made the file but has recorded no content, its own content is what it would write into a new file.
+        let lacks_record = is_made && known.is_empty();
+        if is_missing || lacks_record {
             path::simulate_known_state(&mut simulated, path, PathState::simulate_removal);
         } else if !has_only_own_content {
+            // Others have written to the file, so its content must not be recorded as suil's own.
             continue;
         }
         writers.iter().for_each(|writer| writer.simulate(&mut simulated));

@@ -5,10 +5,11 @@ use crate::resource::shared::path::{ContentDetail, PathState, parent_folder, req
 use crate::resource::shared::{ActionCode, Facts, FileContent, FileUpload, OperationAction, OperationVerb};
 use suil_base::core::{digest, shell};
 
-/// Longer contents are sent as an upload.
-const LONGEST: usize = 64 * 1024;
+/// The longest content that is written into the script itself. Longer contents are sent as an upload.
+const LONGEST_INLINE_CONTENT: usize = 64 * 1024;
 
-/// A file that an operation creates or replaces, and the operation does nothing else.
+/// A short file that an operation creates or replaces without doing anything else. [`build_writing_script`] writes many
+/// of them at once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct WrittenFile<'a> {
     pub folder: &'a str,
@@ -34,13 +35,21 @@ impl<'a> WrittenFile<'a> {
         };
         let ActionCode::WriteFile { access, .. } = &action.code else { return None };
         let (folder, name) = path.rsplit_once('/')?;
+        // The script has the name without quotes.
         let is_plain = !access.contains('\n') && !name.starts_with('-') && shell::quote(name) == name;
         let folder = if folder.is_empty() { "/" } else { folder };
-        (is_plain && bytes.len() <= LONGEST).then_some(WrittenFile { folder, name, access, content: bytes, is_changed })
+        (is_plain && bytes.len() <= LONGEST_INLINE_CONTENT).then_some(WrittenFile {
+            folder,
+            name,
+            access,
+            content: bytes,
+            is_changed,
+        })
     }
 }
 
-/// A file or a folder that an operation creates, and the operation does nothing else.
+/// A file or a folder that an operation creates without doing anything else. Many of them can be sent as one tar
+/// archive.
 #[derive(Clone, Copy)]
 pub struct NewEntry<'a> {
     pub path: &'a str,
@@ -57,7 +66,8 @@ impl<'a> NewEntry<'a> {
             (ActionCode::WriteFile { path, access }, [FileUpload { content: FileContent::Bytes(bytes), .. }]) => {
                 Some(NewEntry { path, access, content: Some(bytes) })
             }
-            // A user other than root can fill and move a folder only if the owner's digit of its mode is 7.
+            // A user other than root can fill and move a folder only if the owner's digit of its mode is 7. `access`
+            // ends with the mode, so that digit is the third from the end.
             (ActionCode::MakeDirectory { path, access }, []) if access.chars().nth_back(2) == Some('7') => {
                 Some(NewEntry { path, access, content: None })
             }
@@ -82,6 +92,7 @@ pub fn is_plain_folder(facts: &Facts, folder: &str) -> bool {
 
 /// The line that creates the private folder `staging` in `folder`, and changes to it.
 pub fn build_staging_line(folder: &str, staging: &str) -> String {
+    // Quoted twice: the node writes this path into a script that cleans up after a killed session.
     let staged = shell::quote(&shell::quote(&format!("{}/{staging}", folder.trim_end_matches('/'))));
     format!("write_files_in {} {staging} {staged}\n", shell::quote(folder))
 }
@@ -138,7 +149,7 @@ mod tests {
             action("/srv/x", "a", "systemctl daemon-reload\n"),
             action("/srv/-x", "a", ""),
             action("/srv/x y", "a", ""),
-            action("/srv/x", &"a".repeat(LONGEST + 1), ""),
+            action("/srv/x", &"a".repeat(LONGEST_INLINE_CONTENT + 1), ""),
             checked,
             OperationAction::script("true\n"),
         ];

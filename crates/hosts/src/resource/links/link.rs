@@ -75,7 +75,8 @@ impl_declared!(LinkResource, KIND.name);
 
 impl Resource for LinkResource {
     fn requests(&self) -> Vec<FactRequest> {
-        // The target decides whether files may be created through the link.
+        // The target decides whether files may be created through the link. The target of a `release` depends on the
+        // facts, which are not read yet, so it is not requested.
         let target =
             self.absolute_target(&Facts::default()).map(|real| path::request_path(&real, ContentDetail::Nothing));
         [self.request(), path::request_parent(self.name())].into_iter().chain(target).collect()
@@ -91,48 +92,53 @@ impl Resource for LinkResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let current: PathState = facts.require(self, &self.request())?;
+        let found: PathState = facts.require(self, &self.request())?;
         if self.target.is_none() {
-            return self.remove(&current, effects);
+            return self.remove(&found, effects);
         }
 
         // A file is replaced only if it is small enough for the node to keep a copy.
-        let replaces_file = current.kind == PathType::File && current.size <= originals::LARGEST;
-        let replaces_folder = current.kind == PathType::Directory;
-        if !matches!(current.kind, PathType::Missing | PathType::Link) && !replaces_file && !replaces_folder {
-            return Err(path::wrong_type_problem(self, &current.kind, &current.kind));
+        let replaces_file = found.kind == PathType::File && found.size <= originals::LARGEST;
+        let replaces_folder = found.kind == PathType::Directory;
+        let may_become_link =
+            matches!(found.kind, PathType::Missing | PathType::Link) || replaces_file || replaces_folder;
+        if !may_become_link {
+            return Err(path::wrong_type_problem(self, &found.kind, &found.kind));
         }
 
         let Some(target) = &self.find_target(facts) else {
             return Err(path::unknown_state_problem(self, "its `release` is not declared, or cannot be read"));
         };
-        if current.target.as_ref() == Some(target) && !force {
+        if found.target.as_ref() == Some(target) && !force {
             return Ok(Vec::new());
         }
         // With a new target, the facts about paths below the link are outdated.
-        let replaced = (current.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
+        let replaced = (found.target.as_ref() != Some(target)).then(|| Effect::Replaced(self.name().to_owned()));
 
         let quoted = shell::quote(self.name());
         // An earlier operation, such as a package or a new home, may put a file at the path first.
         let may_get_file = effects.may_bring_skeleton(self.name()) || effects.may_bring_file(self.name());
-        let expects_file = current.kind == PathType::Missing && may_get_file;
-        let preparation = match current.kind {
+        let expects_file = found.kind == PathType::Missing && may_get_file;
+        // These lines run before `put_link`, which replaces a file only if `put_replaced_file` names it.
+        // `keep_original` saves a copy of the file.
+        let preparation = match found.kind {
             PathType::File => format!("put_replaced_file={quoted}\n"),
             PathType::Directory => path::RemovalCommand::EmptyFolder.to_script(self.name()),
             _ if expects_file => format!("[ -L {quoted} ] || keep_original {quoted}\nput_replaced_file={quoted}\n"),
             _ => String::new(),
         };
 
+        // Before the run, the node checks that the folder is empty.
         let help = "a link replaces only an empty folder: move the folder away on the node, or use another path";
         let obstacle = || Obstacle::new(["print_folder_content", self.name()], "the path is a directory", help);
 
-        let before = if replaces_file || replaces_folder { Some(current.kind.noun()) } else { current.target.clone() };
+        let before = if replaces_file || replaces_folder { Some(found.kind.noun()) } else { found.target.clone() };
         Ok(vec![ResourceChange {
             preparation,
             obstacles: Vec::from_iter(replaces_folder.then(obstacle)),
-            made_parts: if expects_file { self.list_original_entry() } else { Vec::new() },
-            replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &current))),
-            verb: if current.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
+            made_parts: if expects_file { self.list_record_of_original() } else { Vec::new() },
+            replaces: Vec::from_iter(replaces_file.then(|| ReplacedFile::with_state(self.name(), &found))),
+            verb: if found.kind == PathType::Missing { OperationVerb::Create } else { OperationVerb::Change },
             title: format!("link {} to {target}", self.name()),
             diff: ResourceDiff::of("target", before.as_deref(), Some(target)),
             action: OperationAction::call("put_link", [target.as_str(), self.name()]),
@@ -148,6 +154,7 @@ impl Resource for LinkResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
+        // A link that should be absent has no target.
         let Some(target) = self.find_target(facts) else {
             return path::simulate_state(facts, &self.request(), PathState::simulate_removal);
         };
@@ -156,6 +163,7 @@ impl Resource for LinkResource {
         let target_state = facts.find(path::PATH_FACT, &real).and_then(|(request, _)| facts.read(request).ok());
         let PathState { kind, access, size, .. } = target_state.unwrap_or_default();
         path::simulate_state(facts, &self.request(), |state| {
+            // Forget what was at the path. `to` is then the type and access of the target.
             state.simulate_removal();
             state.kind = PathType::Link;
             state.target = Some(target.clone());
@@ -167,19 +175,19 @@ impl Resource for LinkResource {
 }
 
 impl LinkResource {
-    fn remove(&self, current: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
-        match current.kind {
+    fn remove(&self, found: &PathState, effects: &PlannedEffects) -> Result<Vec<ResourceChange>, Problem> {
+        match found.kind {
             PathType::Missing => Ok(path::build_expected_removal(self.name(), effects, path::RemovalCommand::File)),
             PathType::Link => {
-                let removal = path::build_removal(self.name(), current, path::RemovalCommand::File);
-                Ok(vec![ResourceChange { removed_parts: self.list_original_entry(), ..removal }])
+                let removal = path::build_removal(self.name(), found, path::RemovalCommand::File);
+                Ok(vec![ResourceChange { removed_parts: self.list_record_of_original(), ..removal }])
             }
-            _ => Err(path::wrong_type_problem(self, &current.kind, &current.kind)),
+            _ => Err(path::wrong_type_problem(self, &found.kind, &found.kind)),
         }
     }
 
     /// The id under which the node records that it keeps a copy of the file that the link has replaced.
-    fn list_original_entry(&self) -> Vec<ResourceId> {
+    fn list_record_of_original(&self) -> Vec<ResourceId> {
         Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry())
     }
 

@@ -16,7 +16,7 @@ impl RevertedLink {
         RevertedLink { common: CommonAttributes::without_declaration(KIND.name, path) }
     }
 
-    /// Asks whether the node has the original of a file that was at `path` itself.
+    /// Asks whether the node has the original of a file that a link at `path` has replaced.
     pub fn request_original(path: &str) -> FactRequest {
         TestFact::request(&format!("find_newest_original {}", shell::quote(path)))
     }
@@ -39,6 +39,7 @@ impl Resource for RevertedLink {
 
     fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let found: PathState = facts.require(self, &self.request())?;
+        // If the link is gone, someone has put something else there or removed it, and that stays.
         if found.kind != PathType::Link {
             return Ok(Vec::new());
         }
@@ -47,6 +48,7 @@ impl Resource for RevertedLink {
             title: format!("restore the original of {}", self.name()),
             diff: ResourceDiff::of("target", found.target.as_deref(), None),
             action: OperationAction::call("restore_linked_file", [self.name()]),
+            // The node forgets that it keeps an original for this path.
             removed_parts: Vec::from_iter(ReplacedFile::unseen(self.name()).list_entry()),
             guards_access: found.is_access_path(self.name()),
             ..ResourceChange::default()

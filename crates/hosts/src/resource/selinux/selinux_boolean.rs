@@ -16,6 +16,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
+    // After the boolean has left the data, a prune restores the value that it had before suil changed it.
     removal: Some(selinux_rule::restore_with(build_removal, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
@@ -29,7 +30,8 @@ struct BooleanAttributes {
 
 #[derive(Fields)]
 enum BooleanFact {
-    /// `now` is the running value and `saved` the value after a boot. Each is `on`, `off`, or empty if it is not set.
+    /// `now` is the running value, `on` or `off`; it is empty if the policy has no such boolean. `saved` is the value
+    /// after a boot; it is empty if none was saved.
     #[field(state = "present")]
     Present { now: String, saved: String },
     #[field(state = "absent")]
@@ -73,6 +75,7 @@ impl Resource for SelinuxBooleanResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        // Without SELinux, there is nothing to do.
         let BooleanFact::Present { now, saved } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
         let history = ValueHistory::read(&self.id(), facts);
         // A removal restores the original value, unless the boolean already has it or no longer exists.
@@ -88,6 +91,7 @@ impl Resource for SelinuxBooleanResource {
         }
 
         let before = if saved.is_empty() { &now } else { &saved };
+        // The node records the original value, so that a prune can restore it.
         let mut change = match self.value {
             None => history.record_removal(),
             // There is nothing to restore later if the saved value stays, or if the boolean does not exist yet.

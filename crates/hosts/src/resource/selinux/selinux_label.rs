@@ -1,4 +1,8 @@
 //! `selinux_label`: the SELinux type of a folder and all its content, as a rule of the policy and on the files.
+//!
+//! The "rule" says which type the files should have, and the "label" is the type that they really have. In a found
+//! rule, `saved` is the type of the local rule for exactly this folder, or empty, and `effective` is the type that all
+//! rules together give it.
 
 use super::selinux_rule::{self, FoundRule, RuleSubject, WantedRule, add_tools, compare_rule, read_type, read_types};
 use super::value_history::ValueHistory;
@@ -17,6 +21,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::BY_CHANGE,
+    // After the label has left the data, a prune restores the rule that the folder had before suil changed it.
     removal: Some(selinux_rule::restore_with(build_removal, RemovalGuard::Never)),
     mount_order: MountOrder::ByPath,
 };
@@ -110,15 +115,19 @@ impl Resource for SelinuxLabelResource {
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let LabelFact::Present(folder) = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
+        // `warn` reports a folder that suil refuses to label.
         if self.explain_refusal(&folder, facts).is_some() {
             return Ok(Vec::new());
         }
 
         let found = &folder.rule;
-        let has_right_type = self.rule.accepts(found, &found.effective) && !self.loses_to_outer_rule(found, effects);
+        let has_right_type =
+            self.rule.accepts(found, &found.effective) && !self.would_inherit_wrong_type(found, effects);
         let change = if has_right_type { None } else { compare_rule(self, &self.rule, found, facts, effects)? };
         let Some(mut change) = change else { return Ok(Vec::from_iter(self.compare_files(&folder))) };
+        // sshd cannot read keys with another type, which could lock suil out.
         change.guards_access = self.name().ends_with("/.ssh") && self.rule.type_name() != "ssh_home_t";
+        // This installs `semanage` first, if the node lacks it.
         add_tools(self, change, found, facts, effects)
     }
 
@@ -182,7 +191,7 @@ impl SelinuxLabelResource {
     }
 
     /// True if the folder has no rule of its own, and the data gives another type to a folder above it.
-    fn loses_to_outer_rule(&self, found: &FoundRule, effects: &PlannedEffects) -> bool {
+    fn would_inherit_wrong_type(&self, found: &FoundRule, effects: &PlannedEffects) -> bool {
         let labels = effects.declared.iter().filter_map(|other| other.downcast::<SelinuxLabelResource>());
         let outer = labels.filter(|other| other.name() != self.name() && is_below(self.name(), other.name()));
         let nearest = outer.max_by_key(|other| other.name().len());

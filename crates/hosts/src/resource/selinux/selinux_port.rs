@@ -15,6 +15,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Unchanged,
     undo: UndoRule::BY_CHANGE,
+    // After the port has left the data, a prune restores its earlier rule, unless sshd needs the present one.
     removal: Some(selinux_rule::restore_with(build_removal, RemovalGuard::Refusal("sshd needs it"))),
     mount_order: MountOrder::ByPath,
 };
@@ -86,18 +87,23 @@ impl Resource for SelinuxPortResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
-        let PortFact::Present { rule, sshd } = facts.require(self, &self.request())? else { return Ok(Vec::new()) };
-        if self.rule.accepts(&rule, &rule.effective) {
+        let PortFact::Present { rule: found, sshd: sshd_loses_port } = facts.require(self, &self.request())? else {
+            return Ok(Vec::new());
+        };
+        // `effective` is the type that all rules together give the port. If that is right, it needs no rule of its own.
+        if self.rule.accepts(&found, &found.effective) {
             return Ok(Vec::new());
         }
-        let Some(change) = compare_rule(self, &self.rule, &rule, facts, effects)? else { return Ok(Vec::new()) };
+        let Some(change) = compare_rule(self, &self.rule, &found, facts, effects)? else { return Ok(Vec::new()) };
 
         // sshd would fail only at its next start. If the plan changes sshd's settings first, the operation checks this itself.
-        if sshd && !effects.changed.iter().any(|id| id.name().starts_with("/etc/ssh/")) {
+        let changes_sshd_first = effects.changed.iter().any(|id| id.name().starts_with("/etc/ssh/"));
+        if sshd_loses_port && !changes_sshd_first {
             let problem = self.problem("sshd could not listen on this port any more");
             return Err(problem.help("remove the port from the settings of sshd first"));
         }
-        add_tools(self, change, &rule, facts, effects)
+        // This installs `semanage` first, if the node lacks it.
+        add_tools(self, change, &found, facts, effects)
     }
 
     fn simulate(&self, facts: &mut Facts) {

@@ -8,8 +8,11 @@ use crate::resource::shared::*;
 /// The package with `semanage` on Debian, EL and openSUSE.
 const TOOLS_PACKAGE: &str = "policycoreutils-python-utils";
 
-/// Returns the removal rule of a kind whose removal restores the value that the node had before suil changed it.
+/// Says how a prune removes a resource of these kinds: `build` makes the resource that restores the value from before
+/// suil's change, and `guard` says what may prevent that.
 pub(super) const fn restore_with(build: fn(&ResourceId) -> BuiltResource, guard: RemovalGuard) -> RemovalRule {
+    // `Stated`: the change itself says that there is something to restore. It is restored at the same stage of a prune
+    // as the settings of the kernel.
     RemovalRule { creation: Creation::Stated, turn: RemovalTurn::Kernel, build, guard }
 }
 
@@ -35,7 +38,8 @@ pub(super) fn read_types(given: &GivenAttribute<'_>) -> Result<Vec<String>, Prob
     Ok(names)
 }
 
-/// Handles a type or a boolean that the policy lacks: returns a note if an earlier package may bring it, or else a problem.
+/// Handles a type or a boolean that the policy lacks: returns a line for the plan if an earlier package may bring it,
+/// or else a problem.
 pub(super) fn expect_from_package(
     resource: &dyn Resource,
     what: &str,
@@ -65,7 +69,7 @@ pub(super) enum WantedRule {
 /// The facts about the rule of a port or a folder.
 #[derive(Fields)]
 pub(super) struct FoundRule {
-    /// The policy's own name of the wanted type, which may be an alias; empty if the policy lacks it.
+    /// The canonical name of the wanted type, since the data may use an alias; empty if the policy lacks the type.
     pub wanted: String,
     /// The type of the local rule for exactly this port or folder; empty if it has none.
     pub saved: String,
@@ -130,14 +134,16 @@ pub(super) fn compare_rule(
     effects: &PlannedEffects,
 ) -> Result<Option<ResourceChange>, Problem> {
     let history = ValueHistory::read(&subject.id(), facts);
+    let no_rule = "";
     let new_type = match rule {
         WantedRule::Type { name, .. } if found.wanted.is_empty() => name,
         WantedRule::Type { .. } => &found.wanted,
-        WantedRule::Absent => "",
+        WantedRule::Absent => no_rule,
         WantedRule::Original => history.find_original(&found.saved).unwrap_or(&found.saved),
     };
+    // `recorded` is a change that only updates the node's record of the original type.
     let (verb, word, recorded) = match subject.is_wanted() {
-        true if found.saved.is_empty() => (OperationVerb::Create, "set", history.record_change("", new_type)),
+        true if found.saved.is_empty() => (OperationVerb::Create, "set", history.record_change(no_rule, new_type)),
         true => (OperationVerb::Change, "set", history.record_change(&found.saved, new_type)),
         false if new_type == found.saved => return Ok(None),
         false if new_type.is_empty() => (OperationVerb::Remove, "remove", history.record_removal()),
@@ -145,7 +151,7 @@ pub(super) fn compare_rule(
     };
 
     let policy_lacks_type = subject.is_wanted() && found.wanted.is_empty();
-    let note = policy_lacks_type.then(|| expect_from_package(subject, &format!("type `{new_type}`"), effects));
+    let precondition = policy_lacks_type.then(|| expect_from_package(subject, &format!("type `{new_type}`"), effects));
     let before = if subject.is_wanted() { &found.effective } else { &found.saved };
     Ok(Some(ResourceChange {
         verb,
@@ -153,7 +159,7 @@ pub(super) fn compare_rule(
         diff: ResourceDiff::of("type", non_empty(before), non_empty(new_type)),
         action: subject.build_action(new_type),
         undo: Undo::runs(subject.build_action(&found.saved).to_script()),
-        judged_then: note.transpose()?,
+        judged_then: precondition.transpose()?,
         ..recorded
     }))
 }
@@ -176,7 +182,8 @@ pub(super) fn add_tools(
 
     let step = PackageStep::new(PackageAction::Install, TOOLS_PACKAGE);
     let install = ResourceChange {
-        // For a removal, any verb but `Run` would make the node forget the rule before it is really removed.
+        // If the rule is being removed, the installation must have the verb `Run`. Any other verb would make the node
+        // forget the rule before it is really removed.
         verb: if subject.is_wanted() { OperationVerb::Create } else { OperationVerb::Run },
         title: format!("install {TOOLS_PACKAGE}, which has semanage"),
         action: ActionCode::Packages(PackageTransaction::new(tool, vec![step])).into(),

@@ -1,7 +1,8 @@
 //! The value that a setting of SELinux had before suil changed it, so that `--prune` can restore it.
 //!
 //! The node records it in its list of managed resources, as an entry such as `selinux_boolean ftpd_use_nfs: off on`,
-//! which has the original value and the value that suil set.
+//! which has the original value and the value that suil set. A change adds and removes such entries through its
+//! `made_parts` and `removed_parts`.
 
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::{Facts, ResourceChange, ResourceId};
@@ -18,6 +19,7 @@ pub(super) struct ValueHistory {
 impl ValueHistory {
     pub fn read(id: &ResourceId, facts: &Facts) -> ValueHistory {
         let prefix = format!("{id}: ");
+        // With a further colon, the entry belongs to a longer name, such as the folder `/a: b` rather than `/a`.
         let is_for_id =
             |entry: &&ResourceId| entry.name().strip_prefix(&prefix).is_some_and(|values| !values.contains(':'));
         let entries = NodeMemory::read(facts).managed.list_kind(ENTRY_KIND).filter(is_for_id).cloned().collect();
@@ -36,6 +38,7 @@ impl ValueHistory {
         let original = self.find_original(saved).unwrap_or(saved);
         let entry = ResourceId::new(ENTRY_KIND, &format!("{}{original} {wanted}", self.prefix));
         let removed_parts = self.entries.iter().filter(|old| **old != entry).cloned().collect();
+        // `creates` lets the node record the resource as made by suil, so that a prune restores it.
         ResourceChange { creates: true, made_parts: vec![entry], removed_parts, ..ResourceChange::default() }
     }
 

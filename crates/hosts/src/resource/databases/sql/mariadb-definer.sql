@@ -1,4 +1,5 @@
--- The state of a user who should be absent. `defines` has what runs with the rights of that user, and fails without it.
+-- The state of a user who should be absent. `defines` lists the objects that run with the rights of that user, their
+-- "definer", and fail without that user. `place` is the database of an object.
 WITH defined (kind, place, name, definer) AS (
     SELECT 'view', TABLE_SCHEMA, TABLE_NAME, DEFINER FROM information_schema.VIEWS WHERE SECURITY_TYPE = 'DEFINER'
     UNION ALL SELECT 'trigger', TRIGGER_SCHEMA, TRIGGER_NAME, DEFINER FROM information_schema.TRIGGERS

@@ -5,6 +5,7 @@
 --   :target   what follows ON in the GRANT: `pattern`.* or `pattern`.`table`
 --   :excess   the condition for the rows of `granted` that are revoked
 -- The column `place` is the table of a granted privilege, or '' for the whole database. Only :excess reads it.
+-- This is only the start of a query: suil appends a SELECT from `steps`. `turn` orders them, GRANT before REVOKE.
 WITH wanted (privilege) AS (:wanted),
 granted (place, target, privilege) AS (
     SELECT '', CONCAT('`', TABLE_SCHEMA, '`.*'), PRIVILEGE_TYPE FROM information_schema.SCHEMA_PRIVILEGES

@@ -3,6 +3,7 @@
 SELECT 'state=present',
     CONCAT('hash=', CONCAT_WS(' ',
         CONCAT(JSON_VALUE(Priv, '$.plugin'), ':', SHA2(COALESCE(JSON_VALUE(Priv, '$.authentication_string'), ''), 256)),
+        -- `auth_or` has the user's further ways to log in.
         CONCAT(JSON_VALUE(Priv, '$.auth_or[0].plugin'), ':', SHA2(COALESCE(JSON_VALUE(Priv, '$.auth_or[0].authentication_string'), ''), 256)),
         CONCAT(JSON_VALUE(Priv, '$.auth_or[1].plugin'), ':', SHA2(COALESCE(JSON_VALUE(Priv, '$.auth_or[1].authentication_string'), ''), 256)),
         CONCAT(JSON_VALUE(Priv, '$.auth_or[2].plugin'), ':', SHA2(COALESCE(JSON_VALUE(Priv, '$.auth_or[2].authentication_string'), ''), 256)))),

@@ -1,5 +1,7 @@
--- The statements that give the current database its extensions, and its owner the right to make tables in `public`. Only
--- from version 15 on does the owner have it anyway.
+-- The start of a query, to which suil appends a SELECT. It defines two tables:
+--   steps    the statements that give the current database its :extensions, and its :owner the right to make tables
+--            in `public`, which an owner has anyway from version 15 on; `rank` is their order
+--   content  the number of objects in the database, without those of the system and of extensions (deptype 'e')
 WITH wanted (name) AS (SELECT unnest(ARRAY[:extensions]::text[])),
 steps (rank, step) AS (
     -- A few extensions choose their schema themselves.
@@ -12,6 +14,7 @@ steps (rank, step) AS (
     FROM pg_namespace n
     WHERE n.nspname = 'public' AND :owner <> '' AND NOT EXISTS (
         SELECT FROM aclexplode(coalesce(n.nspacl, acldefault('n', n.nspowner))) a JOIN pg_roles r ON r.rolname = :owner
+        -- The grantee 0 is everyone.
         WHERE a.privilege_type = 'CREATE' AND a.grantee <> 0 AND pg_has_role(r.oid, a.grantee, 'USAGE')
     )
 ),

@@ -1,15 +1,24 @@
--- The statements that give the role :role exactly its rights in the current database, in order.
+-- Defines `steps`: the statements that give the role :role exactly its rights in the current database. This is only
+-- the start of a query, to which suil appends a SELECT.
+--   :schema, :table  empty if the grant is for the whole database or a whole schema
+--   :wanted          the rows (kind, privilege) that the role should have
+--   :rank            the rank of what the grant is on; nothing is revoked from things of a lower rank
+--   :excess          the condition for the rows of `granted` that are revoked
+--   :later_excess    the same for `granted_later`
 -- Kinds of things: d database, n schema, r table, s sequence.
--- :schema and :table are empty if the grant is for the whole database or a whole schema; :rank is that of its scope.
+-- Ranks, which also order the steps: 1 database, 2 schema, 3 table or sequence, 4 default privileges.
+-- In `who`, the id is 0 for everyone, and -1 for a role that does not exist.
 WITH who AS (
     SELECT CASE :role WHEN 'public' THEN 0 ELSE coalesce((SELECT oid::bigint FROM pg_roles WHERE rolname = :role), -1) END AS id,
         CASE :role WHEN 'public' THEN 'PUBLIC' ELSE quote_ident(:role) END AS name
 ),
 wanted (kind, privilege) AS (VALUES :wanted),
+-- The schemas that the grant covers.
 spaces AS (
     SELECT oid, nspname, nspowner, coalesce(nspacl, acldefault('n', nspowner)) AS acl FROM pg_namespace
     WHERE nspname !~ '^pg_' AND nspname <> 'information_schema' AND :schema IN ('', nspname)
 ),
+-- The objects that the grant covers. `word` is their keyword in a GRANT.
 things (rank, kind, word, name, owner, acl) AS (
     SELECT 1, 'd', 'DATABASE', quote_ident(datname), datdba, coalesce(datacl, acldefault('d', datdba))
     FROM pg_database WHERE datname = current_database()
@@ -36,12 +45,15 @@ creators AS (
         WHERE a.privilege_type = 'CREATE' AND a.grantee <> 0 AND pg_has_role(r.oid, a.grantee, 'USAGE')
     )
 ),
+-- The kinds of objects that may be created later. `space` is the oid of their schema and `place` its clause in a
+-- statement; they are 0 and '' for the whole database.
 later (kind, word, code, space, place) AS (
     SELECT k.*, coalesce(s.oid, 0), coalesce(' IN SCHEMA ' || quote_ident(s.nspname), '')
     FROM (VALUES ('r', 'TABLES', 'r'), ('s', 'SEQUENCES', 'S'), ('n', 'SCHEMAS', 'n')) AS k (kind, word, code)
     LEFT JOIN spaces s ON :schema <> ''
     WHERE :table = '' AND (:schema = '' OR k.kind <> 'n' AND s.oid IS NOT NULL)
 ),
+-- The default privileges that the role has on them.
 granted_later AS (
     SELECT l.*, d.defaclrole AS creator, a.privilege_type AS privilege
     FROM later l

@@ -1,4 +1,5 @@
--- A column after postgresql-grant.sql: the users who can no longer connect if its steps take that right from everyone.
+-- A further column for the query in postgresql-grant.sql: the users who can no longer connect if its `steps` take that
+-- right from everyone. The row of `things` with the kind 'd' is the database, and the grantee 0 is everyone.
 'shut_out=' || (
     SELECT coalesce(string_agg(u.rolname, E'\n' ORDER BY u.rolname), '') FROM pg_roles u, things t
     WHERE t.kind = 'd' AND u.rolcanlogin AND NOT u.rolsuper

@@ -1,5 +1,5 @@
--- The state of the role :role. `hash` has the salt of its password, and `password` the digest of the whole verifier, so
--- the verifier itself never leaves the server.
+-- The state of the role :role. Its verifier, the stored form of its password, never leaves the server: `hash` has only
+-- the start of the verifier with the salt, and `password` the sha256 of the whole verifier.
 SELECT 'state=present',
     'options=' || concat_ws(' ',
         CASE WHEN rolsuper THEN 'superuser' END, CASE WHEN rolcreatedb THEN 'createdb' END,
@@ -7,11 +7,13 @@ SELECT 'state=present',
         CASE WHEN rolbypassrls THEN 'bypassrls' END, CASE WHEN NOT rolcanlogin THEN 'nologin' END,
         (SELECT string_agg(g.rolname, ' ') FROM pg_auth_members m JOIN pg_roles g ON g.oid = m.roleid
          WHERE m.member = r.oid AND g.rolname ~ '^pg_')),
-    -- The first role of a server keeps its options: without them, the server would have no administrator.
+    -- The first role of a server has the oid 10. It keeps its options: without them, the server would have no
+    -- administrator.
     'first=' || CASE WHEN r.oid = 10 THEN 'yes' ELSE 'no' END,
     'hash=' || coalesce(substring(rolpassword FROM '^SCRAM-SHA-256[$][0-9]+:[^$]+'), ''),
     'password=' || coalesce(encode(sha256(convert_to(rolpassword, 'UTF8')), 'hex'), ''),
     'owns=' || coalesce((SELECT string_agg(datname, ' ' ORDER BY datname) FROM pg_database WHERE datdba = r.oid), ''),
+    -- The databases in which the role has rights or objects.
     'used_in=' || coalesce((
         SELECT string_agg(datname, ' ' ORDER BY datname) FROM pg_database d
         WHERE datallowconn AND EXISTS (
