@@ -32,11 +32,13 @@ fn find_requested_path(request: &FactRequest) -> Option<String> {
     if request.kind == "path" { request.args.first().cloned() } else { None }
 }
 
+/// A folder of root. `me_uid` and `me_gid` are the user and the group of suil's session on the node.
 fn build_folder_fields() -> FactFields {
     let access = [("mode", "0755"), ("uid", "0"), ("gid", "0"), ("owner", "root"), ("group", "root")];
     FactFields::from_pairs(access.into_iter().chain([("type", "directory"), ("me_uid", "0"), ("me_gid", "0")]))
 }
 
+/// The answer that the node's shell code would give if the subject of the request did not exist.
 fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {
     let tool = PackageTool::for_family(family).unwrap_or_default().rules().database;
     match request.kind {
@@ -46,13 +48,16 @@ fn build_absent_fields(request: &FactRequest, family: &str) -> FactFields {
             FactFields::from_pairs([("load", "not-found"), ("active", "inactive"), ("sub", "dead"), ("enabled", "")])
         }
         "access_below" | "archive_additions" | "strays" => FactFields::from_pairs([("count", "0"), ("list", "")]),
+        // The node has the file of the wanted zone, but does not use it yet.
         "timezone" => FactFields::from_pairs([("zone", "yes")]),
         // The server runs, and has nothing but its own database.
         "sql" if request.args.get(1).is_some_and(|database| ["postgres", "mysql"].contains(&database.as_str())) => {
             FactFields::default()
         }
         "sql" => FactFields::from_pairs([("database", "missing")]),
+        // Every shell test fails.
         "test" => FactFields::from_pairs([("status", "1")]),
+        // The kernel knows the key, but it has no value, and no file has a line for it.
         "sysctl" => FactFields::from_pairs([("state", "present"), ("value", ""), ("lines", "")]),
         _ => FactFields::from_pairs([("state", "absent")]),
     }

@@ -20,8 +20,8 @@ use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};
 pub struct PlannedChange {
     /// The indexes of the compared resources.
     pub resources: Vec<usize>,
-    /// The index of the resource at whose position the change runs. That is its first resource, unless the change has moved
-    /// ahead.
+    /// The index of the resource at whose position the change runs. That is its first resource, except for a package that adds
+    /// a repository: it is moved before the other packages.
     pub turn: usize,
     pub change: ResourceChange,
     /// The resources that the node will list as created by suil.
@@ -31,7 +31,7 @@ pub struct PlannedChange {
 /// Returns the changes that remove all differences, in the order of the list and of `needs`. The changes of one
 /// transaction are joined at the position of the first. `effects` records what they provide.
 ///
-/// A resource is compared with the expected result of the earlier changes, not with the current state.
+/// A resource is compared with the expected result of the earlier changes, not with the current state, which is `found`.
 ///
 /// # Errors
 /// All resources with unknown facts or an unreachable desired state, and cycles of `needs`.
@@ -64,7 +64,8 @@ pub fn plan_changes(
         };
         if changes.is_empty() {
             // A triggered command has no change yet, but may still run.
-            effects.follows_command |= !resource.triggers().is_empty() && resource.id().is_program();
+            let is_triggered_command = !resource.triggers().is_empty() && resource.id().is_program();
+            effects.follows_command |= is_triggered_command;
             continue;
         }
         let owners = resource.claim().and_then(|(path, _)| owners_by_path.get(path));
@@ -102,6 +103,7 @@ fn compare_resource(
 ) -> Result<Vec<ResourceChange>, Problem> {
     // If an earlier operation replaces or fills the folder, the facts are outdated, so the resource is applied again.
     let has_outdated_facts = match resource.claim() {
+        // It sets only owner and mode, which any new file in the folder may lack.
         Some((path, PathClaim::Access)) => effects.is_filled(path),
         Some((path, _)) => effects.is_replaced(path),
         None => effects
@@ -110,6 +112,8 @@ fn compare_resource(
     };
     let mut changes = resource.compare(facts, effects, force || has_outdated_facts)?;
     changes.iter_mut().for_each(|change| ask_for_accounts(change, resource, effects));
+
+    // A change has room for one note in the plan. A program that the node still lacks is the more important one.
     if let Some(first) = changes.first_mut() {
         first.judged_then =
             check_tools(resource, facts, effects)?.map(ChangeNote::Precondition).or(first.judged_then.take());
@@ -123,7 +127,8 @@ pub fn find_coming_packages<'a>(
     facts: &Facts,
 ) -> BTreeSet<Effect> {
     let packages = resources.into_iter().filter(|resource| resource.kind() == "package");
-    let changes = packages.filter_map(|package| package.compare(facts, &PlannedEffects::default(), false).ok());
+    let force = false;
+    let changes = packages.filter_map(|package| package.compare(facts, &PlannedEffects::default(), force).ok());
     changes.flatten().flat_map(|change| change.brings).collect()
 }
 
@@ -171,13 +176,16 @@ impl ChangeList {
             TransactionPart { index, created: Vec::from_iter(changes.iter().find_map(find_created)), changes, join };
         let open_position = self.find_open_transaction(resource.kind(), resource).map(|open| open.position);
         if !changes_repositories(resource, &part.changes) {
-            return self.add_to_transaction(resource.kind(), part, open_position.is_some(), self.changes.len());
+            let may_share = open_position.is_some();
+            return self.add_to_transaction(resource.kind(), part, may_share, self.changes.len());
         }
 
         // A package that adds a repository comes before the other packages, and may itself need an earlier repository.
         // It shares a transaction only with a removal, because an older release package may conflict with it.
         let open = self.find_open_transaction(REPOSITORY_PACKAGES, resource);
-        let may_share = open.is_some_and(|open| !adds_source(&part.changes) || !adds_source(&open.parts));
+        let both_add_repositories =
+            |open: &OpenTransaction| brings_repository(&part.changes) && brings_repository(&open.parts);
+        let may_share = open.is_some_and(|open| !both_add_repositories(open));
         self.add_to_transaction(REPOSITORY_PACKAGES, part, may_share, open_position.unwrap_or(self.changes.len()));
     }
 
@@ -212,6 +220,7 @@ impl ChangeList {
     }
 }
 
+/// Most kinds show a creation by the verb of the change. The others state it in `creates`.
 fn is_creation(resource: &dyn Resource, change: &ResourceChange) -> bool {
     let rule = find_kind(resource.kind()).and_then(|kind| kind.removal);
     let is_stated = rule.is_some_and(|rule| rule.creation == Creation::Stated);
@@ -221,14 +230,15 @@ fn is_creation(resource: &dyn Resource, change: &ResourceChange) -> bool {
 /// The name of the transaction for packages such as `epel-release`.
 const REPOSITORY_PACKAGES: &str = "repository package";
 
-fn adds_source(changes: &[ResourceChange]) -> bool {
+fn brings_repository(changes: &[ResourceChange]) -> bool {
     changes.iter().flat_map(|change| &change.brings).any(|effect| matches!(effect, Effect::Repository(_)))
 }
 
 /// True if the changes install or remove a package such as `epel-release`.
 fn changes_repositories(resource: &dyn Resource, changes: &[ResourceChange]) -> bool {
+    // A removal with a guard, which is a test on the node, only keeps away a package that is not installed.
     let is_removal = changes.iter().any(|change| change.verb == OperationVerb::Remove && change.guard.is_none());
-    adds_source(changes) || is_removal && adds_repository(resource.name())
+    brings_repository(changes) || is_removal && adds_repository(resource.name())
 }
 
 /// True if a resource must come after these changes: it has any `needs`, or they change the package repositories or
@@ -263,7 +273,7 @@ pub fn sort_resources(resources: &[Arc<dyn Resource>]) -> Result<Vec<Arc<dyn Res
 /// Returns the indexes in the order of the list, except that a resource comes after the resources that it needs.
 fn sort_indexes(resources: &[Arc<dyn Resource>]) -> Result<Vec<usize>> {
     let by_id = resources.iter().enumerate().map(|(index, resource)| (resource.id(), index)).collect_map();
-    let mut sorter = ResourceSorter { resources, by_id, path: Vec::new(), order: IndexSet::new() };
+    let mut sorter = ResourceSorter { resources, by_id, chain: Vec::new(), order: IndexSet::new() };
     (0..resources.len()).try_for_each(|index| sorter.visit(index))?;
     Ok(Vec::from_iter(sorter.order))
 }
@@ -286,7 +296,7 @@ struct ResourceSorter<'a> {
     resources: &'a [Arc<dyn Resource>],
     by_id: BTreeMap<ResourceId, usize>,
     /// The resources that are being visited, each needed by the one before it.
-    path: Vec<usize>,
+    chain: Vec<usize>,
     order: IndexSet<usize>,
 }
 
@@ -296,17 +306,17 @@ impl ResourceSorter<'_> {
             return Ok(());
         }
         let Some(resource) = self.resources.get(index) else { return Ok(()) };
-        if let Some(start) = self.path.iter().position(|on| *on == index) {
-            return Err(explain_cycle(self.path.iter().skip(start).filter_map(|at| self.resources.get(*at))).into());
+        if let Some(start) = self.chain.iter().position(|visited| *visited == index) {
+            return Err(explain_cycle(self.chain.iter().skip(start).filter_map(|at| self.resources.get(*at))).into());
         }
 
-        self.path.push(index);
+        self.chain.push(index);
         for need in resource.needs() {
-            if let Some(first) = self.by_id.get(&need).copied() {
-                self.visit(first)?;
+            if let Some(needed) = self.by_id.get(&need).copied() {
+                self.visit(needed)?;
             }
         }
-        self.path.pop();
+        self.chain.pop();
         self.order.insert(index);
         Ok(())
     }

@@ -64,6 +64,7 @@ pub const TABLE: &[ResourceKind] = &[
     grant::KIND,
 ];
 
+// `shared` must not import the kinds, so its `find_kind` gets the table through the linker.
 inventory::submit!(KindTable(TABLE));
 
 /// The names of all kinds.
@@ -79,8 +80,10 @@ const fn list_kind_names() -> [&'static str; TABLE.len()] {
     names
 }
 
-/// True for a setting that a machine always has, such as its time zone, unless one of the `declared` resources now sets it.
+/// For a resource that has left the data: true if it is a setting that stays on the machine, such as its time zone. False
+/// if one of the `declared` resources gives that setting a new value.
 pub fn is_machine_setting(id: &ResourceId, declared: &[Arc<dyn Resource>]) -> bool {
     let exists_once = [hostname::KIND.name, timezone::KIND.name, locale::KIND.name].contains(&id.kind());
-    id.kind() == alternative::KIND.name || exists_once && declared.iter().all(|resource| resource.kind() != id.kind())
+    let has_new_value = || declared.iter().any(|resource| resource.kind() == id.kind());
+    id.kind() == alternative::KIND.name || (exists_once && !has_new_value())
 }

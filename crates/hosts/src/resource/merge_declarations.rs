@@ -43,7 +43,7 @@ fn merge_attributes(first: &dyn Resource, second: &dyn Resource) -> Result<Resou
             (Some(a), Some(b)) if a == b || means_the_same || includes(key, &a, &b) => attributes.set(key, a),
             (Some(a), Some(b)) if includes(key, &b, &a) => attributes.set(key, b),
             (Some(_), Some(_)) => conflicts.push(key.clone()),
-            // The declaration without `instead` accepts no other package, so the merged one does not either.
+            // `instead` lists substitutes for a package. One declaration accepts none, so the merged one does not either.
             (Some(_), None) | (None, Some(_)) if key == "instead" => {}
             (Some(value), None) | (None, Some(value)) => attributes.set(key, value),
             (None, None) => {}
@@ -84,20 +84,20 @@ pub fn merge_declarations(
     first: &Arc<dyn Resource>,
     second: &Arc<dyn Resource>,
 ) -> Result<[Arc<dyn Resource>; 2], DeclarationConflict> {
-    // The guards of a command belong to its `run`.
+    // Commands are never merged: the `unless` or `creates` of one would decide about the `run` of the other.
     if first.kind() == "command" {
         return Err(DeclarationConflict::Attributes(Vec::new()));
     }
-    let state = merge_attributes(&**first, &**second)?;
+    let merged = merge_attributes(&**first, &**second)?;
     let build = |resource: &Arc<dyn Resource>| {
         let own = resource.declaration();
-        let mut attributes = state.attributes.clone();
+        let mut attributes = merged.attributes.clone();
         for key in UNMERGED {
             if let Some(value) = own.attributes.get(key) {
                 attributes.set(*key, value.clone());
             }
         }
-        let declaration = ResourceDeclaration { kind: own.kind, name: own.name.clone(), attributes, ..state.clone() };
+        let declaration = ResourceDeclaration { kind: own.kind, name: own.name.clone(), attributes, ..merged.clone() };
         let built = build_declared(&declaration, resource.place())
             .map_err(|problem| DeclarationConflict::Together(Box::new(problem)))?;
         // The attributes that identify the resource must not come from the other declaration.
@@ -106,7 +106,8 @@ pub fn merge_declarations(
     Ok([build(first)?, build(second)?])
 }
 
-/// True if a declaration contains only triggers. Then another declaration decides when the resource is handled.
+/// True for a `service` that has only `UNMERGED` attributes, such as `restart_on`. Then another declaration decides when
+/// the service is handled.
 pub fn is_reaction_only(resource: &dyn Resource) -> bool {
     let given = resource.declaration().attributes.as_map();
     resource.kind() == "service" && given.is_none_or(|map| map.keys().all(|key| UNMERGED.contains(&key.as_str())))

@@ -11,6 +11,8 @@ pub fn find_managed_id(resource: &dyn Resource) -> Option<ResourceId> {
 
 /// The path or account that the node looks for right before it creates a resource. If it is there, an earlier operation has
 /// brought the resource, and the list records it as found instead of created.
+///
+/// An account is written as `DATABASE:NAME`, with the databases of `getent`.
 pub fn find_trace(resource: &dyn Resource) -> Option<String> {
     match find_kind(resource.kind())?.removal?.turn {
         RemovalTurn::Users => Some(format!("passwd:{}", resource.name())),
@@ -19,7 +21,8 @@ pub fn find_trace(resource: &dyn Resource) -> Option<String> {
     }
 }
 
-/// The entry of a resource with the normal form of its name.
+/// The entry of a resource with the normal form of its name, which all spellings share: `service nginx` for
+/// `service nginx.service`. An entry may go on after the name, as in `sysctl KEY in FILE`.
 pub fn to_normal_entry(resource: &dyn Resource) -> ResourceId {
     let entry = resource.list_entry();
     match entry.name().strip_prefix(resource.name()) {
@@ -33,7 +36,8 @@ pub fn to_normal_entry(resource: &dyn Resource) -> ResourceId {
 pub struct Removal {
     pub resource: Arc<dyn Resource>,
     pub rule: RemovalRule,
-    /// The key by which removals are sorted: the turn, then the position of the kind in the table.
+    /// The key by which removals are sorted: first the stage of the prune (its *turn*, such as services before packages), then
+    /// the position of the kind in the table of kinds.
     pub rank: (RemovalTurn, usize),
 }
 
@@ -42,7 +46,7 @@ pub fn build_removal(id: &ResourceId) -> Option<Removal> {
     let (position, kind) = TABLE.iter().enumerate().find(|(_, kind)| kind.name == id.kind())?;
     let rule = kind.removal?;
 
-    // The removal of the account would rename this file, and so leave it behind.
+    // Files are normally removed after users. But the removal of a user renames this file, which would then stay behind.
     let is_key_file = rule.turn == RemovalTurn::Files && id.name().ends_with("/.ssh/authorized_keys");
     let turn = if is_key_file { RemovalTurn::Logins } else { rule.turn };
     Some(Removal { resource: (rule.build)(id).ok()?, rule, rank: (turn, position) })

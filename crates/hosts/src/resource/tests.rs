@@ -5,16 +5,16 @@ use crate::resource::shared::*;
 
 const KEY: &str = "ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAIJsaAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
-fn built(kind: &str, name: &str, yaml: &str) -> Arc<dyn Resource> {
+fn build_from_yaml(kind: &str, name: &str, yaml: &str) -> Arc<dyn Resource> {
     build_resource(kind, name, &PlainValue::from_yaml(yaml).expect("yaml"), None, None).expect("built")
 }
 
 /// Facts with no paths except the given folders.
-fn facts(resources: &[Arc<dyn Resource>], folders: &[&str]) -> Facts {
+fn build_facts(resources: &[Arc<dyn Resource>], folders: &[&str]) -> Facts {
     let mut facts = Facts::default();
     for request in resources.iter().flat_map(|resource| resource.requests()) {
-        let there = request.args.first().is_some_and(|path| folders.contains(&path.as_str()));
-        let fields = match there {
+        let is_folder = request.args.first().is_some_and(|path| folders.contains(&path.as_str()));
+        let fields = match is_folder {
             true => [("type", "directory"), ("mode", "0755"), ("uid", "0"), ("gid", "0")].as_slice(),
             false => [("type", "missing")].as_slice(),
         };
@@ -30,8 +30,8 @@ fn planned(resources: &[Arc<dyn Resource>], facts: &Facts) -> Vec<ResourceChange
 
 #[test]
 fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
-    let rule = [built("sudoer", "deploy", "rule: 'deploy ALL=(ALL:ALL) NOPASSWD: ALL'")];
-    let changes = planned(&rule, &facts(&rule, &["/etc/sudoers.d"]));
+    let rule = [build_from_yaml("sudoer", "deploy", "rule: 'deploy ALL=(ALL:ALL) NOPASSWD: ALL'")];
+    let changes = planned(&rule, &build_facts(&rule, &["/etc/sudoers.d"]));
     let [change] = changes.as_slice() else { panic!("{changes:?}") };
     assert_eq!(change.title, "write /etc/sudoers.d/deploy");
     assert_eq!(change.judged_then, Some(ChangeNote::Validation("validated by `visudo -c -f %s`".to_owned())));
@@ -46,9 +46,9 @@ fn a_sudo_rule_is_checked_by_sudo_before_it_is_put_there() {
 
 #[test]
 fn a_planned_swap_file_keeps_its_folder() {
-    let swap = built("mount", "none", "{type: swap, source: /srv/data/swap}");
-    let resources = [swap, built("directory", "/srv/data", "{ensure: absent, purge: true}")];
-    let facts = facts(&resources, &["/srv", "/srv/data"]);
+    let swap = build_from_yaml("mount", "none", "{type: swap, source: /srv/data/swap}");
+    let resources = [swap, build_from_yaml("directory", "/srv/data", "{ensure: absent, purge: true}")];
+    let facts = build_facts(&resources, &["/srv", "/srv/data"]);
 
     let refusal = plan_changes(&resources, &facts, &mut PlannedEffects::default(), false).expect_err("refused");
     assert!(format!("{refusal:?}").contains("/srv/data/swap is mounted"), "{refusal:?}");
@@ -56,12 +56,12 @@ fn a_planned_swap_file_keeps_its_folder() {
 
 #[test]
 fn a_cron_job_is_a_file_with_its_percent_signs_escaped() {
-    let job = [built(
+    let job = [build_from_yaml(
         "cron",
         "backup",
         "{schedule: '30 3 * * *', command: 'dump >/b/$(date +%F).\\%x', user: app, environment: ['A=b']}",
     )];
-    let changes = planned(&job, &facts(&job, &["/etc/cron.d"]));
+    let changes = planned(&job, &build_facts(&job, &["/etc/cron.d"]));
     let text = changes.first().and_then(|change| change.diff.text.clone()).expect("a text");
     assert_eq!(text.after, "A=b\n30 3 * * * app dump >/b/$(date +\\%F).\\%x\n");
 }
@@ -78,7 +78,7 @@ fn keys_of_others_stay_and_a_key_is_known_by_its_body() {
         ("absent", format!("from=\"a b\" {KEY} x\n"), Some("remove a key of jane")),
         ("absent", format!("{other}\n# {KEY}\n"), None),
     ] {
-        let key = [built("authorized_key", "jane", &format!("{{key: '{KEY} jane', ensure: {ensure}}}"))];
+        let key = [build_from_yaml("authorized_key", "jane", &format!("{{key: '{KEY} jane', ensure: {ensure}}}"))];
         let mut facts = Facts::default();
         let fields = [("account", "present"), ("home", "/home/jane"), ("content", there.as_str())];
         facts.insert(asked.clone(), FactAnswer::Known(FactFields::from_pairs(fields)));
@@ -96,7 +96,7 @@ fn keys_of_others_stay_and_a_key_is_known_by_its_body() {
 
 #[test]
 fn a_key_of_a_user_that_comes_earlier_can_be_planned_and_of_a_stranger_cannot() {
-    let key = built("authorized_key", "jane", &format!("key: {KEY}"));
+    let key = build_from_yaml("authorized_key", "jane", &format!("key: {KEY}"));
     let mut facts = Facts::default();
     facts.insert(
         FactRequest::new("authorized_keys", ["jane"]),
@@ -122,7 +122,7 @@ fn a_fact_that_is_unknown_decides_nothing() {
         ("command", "c", "{run: x, creates: /d/f}"),
         ("authorized_key", "jane", &format!("key: {KEY}")),
     ] {
-        let resource = [built(kind, name, attributes)];
+        let resource = [build_from_yaml(kind, name, attributes)];
         let mut facts = Facts::default();
         for request in resource[0].requests() {
             facts.insert(request, FactAnswer::Unknown("stat: no such option".to_owned()));
@@ -138,22 +138,22 @@ fn a_fact_that_is_unknown_decides_nothing() {
 
 #[test]
 fn what_is_needed_comes_first_and_a_circle_is_spelt_out() {
-    let first = built("file", "/a", "needs: [file /b, file /elsewhere]");
-    let second = built("file", "/b", "{}");
+    let first = build_from_yaml("file", "/a", "needs: [file /b, file /elsewhere]");
+    let second = build_from_yaml("file", "/b", "{}");
     let resources = [first, second];
     let titles: Vec<String> =
-        planned(&resources, &facts(&resources, &["/"])).into_iter().map(|change| change.title).collect();
+        planned(&resources, &build_facts(&resources, &["/"])).into_iter().map(|change| change.title).collect();
     assert_eq!(titles, ["write /b", "write /a"]);
-    let circle = [built("file", "/a", "needs: [file /b]"), built("file", "/b", "needs: [file /a]")];
-    let found =
-        plan_changes(&circle, &facts(&circle, &["/"]), &mut PlannedEffects::default(), false).expect_err("a circle");
+    let circle = [build_from_yaml("file", "/a", "needs: [file /b]"), build_from_yaml("file", "/b", "needs: [file /a]")];
+    let found = plan_changes(&circle, &build_facts(&circle, &["/"]), &mut PlannedEffects::default(), false)
+        .expect_err("a circle");
     assert_eq!(found[0].what, "resources need each other: `file /a` needs `file /b` needs `file /a`");
 }
 
 #[test]
 fn a_later_module_sees_what_an_earlier_one_leaves() {
-    let [one, two] = ["one", "two"].map(|text| [built("line", "/etc/hosts", &format!("line: {text}"))]);
-    let mut facts = facts(&one, &["/etc"]);
+    let [one, two] = ["one", "two"].map(|text| [build_from_yaml("line", "/etc/hosts", &format!("line: {text}"))]);
+    let mut facts = build_facts(&one, &["/etc"]);
     let there = [("type", "file"), ("mode", "0644"), ("sha256", "00"), ("content", "zero\n")];
     facts.insert(
         path::request_path("/etc/hosts", path::ContentDetail::Content),
@@ -179,13 +179,13 @@ fn a_later_module_sees_what_an_earlier_one_leaves() {
 #[test]
 fn a_force_asserts_what_already_matches() {
     let resources = [
-        built("file", "/d/f", "content: x"),
-        built("file", "/d/f", "mode: '0644'"),
-        built("directory", "/d", "{}"),
-        built("link", "/d/l", "target: f"),
-        built("line", "/d/f", "line: x"),
+        build_from_yaml("file", "/d/f", "content: x"),
+        build_from_yaml("file", "/d/f", "mode: '0644'"),
+        build_from_yaml("directory", "/d", "{}"),
+        build_from_yaml("link", "/d/l", "target: f"),
+        build_from_yaml("line", "/d/f", "line: x"),
     ];
-    let mut facts = facts(&resources, &["/", "/d"]);
+    let mut facts = build_facts(&resources, &["/", "/d"]);
     for resource in &resources {
         resource.simulate(&mut facts);
     }
@@ -205,7 +205,7 @@ fn a_content_that_is_no_text_or_not_to_be_shown_is_a_digest_in_the_diff() {
     for (attributes, content) in [("{}", Some(binary)), ("{content: s3cret, diff: false}", None)] {
         let yaml = PlainValue::from_yaml(attributes).expect("yaml");
         let resources = [build_resource("file", "/d/f", &yaml, content, None).expect("built")];
-        let changes = planned(&resources, &facts(&resources, &["/d"]));
+        let changes = planned(&resources, &build_facts(&resources, &["/d"]));
         assert_eq!(changes[0].diff.text, None);
         assert_eq!(changes[0].diff.attributes[0].name, "content");
         assert!(!format!("{:?}", changes[0]).contains("s3cret"));
@@ -222,25 +222,28 @@ fn a_last_line_that_ends_with_a_lone_cr_is_read_alike_before_and_after_an_edit()
 
 #[test]
 fn a_line_of_a_file_that_a_package_brings_is_set_on_the_node() {
-    let line = built("line", "/etc/x.conf", "{line: a 1, match: '^a '}");
+    let line = build_from_yaml("line", "/etc/x.conf", "{line: a 1, match: '^a '}");
     let mut effects = PlannedEffects::default();
     effects.brought.insert(Effect::Package("x".to_owned()));
-    let changes = line.compare(&facts(std::slice::from_ref(&line), &["/etc"]), &effects, false).expect("planned");
+    let changes = line.compare(&build_facts(std::slice::from_ref(&line), &["/etc"]), &effects, false).expect("planned");
     assert!(changes[0].action.to_script().contains("with_line \"$entry_at\" 'a 1' '^a ' '' end >&9"));
     assert!(changes[0].judged_then.is_some());
 }
 
 #[test]
 fn a_plan_shows_the_first_line_of_a_long_test() {
-    let command =
-        built("command", "reload", "{run: x, triggered_by: [file /f], unless: \"# it is done\\ntest -e /done\\n\"}");
+    let command = build_from_yaml(
+        "command",
+        "reload",
+        "{run: x, triggered_by: [file /f], unless: \"# it is done\\ntest -e /done\\n\"}",
+    );
     let change = command.as_triggered().unwrap().fire(TriggerAction::Run, &Facts::default(), &[]).expect("a change");
     assert_eq!(change.judged_then, Some(ChangeNote::Guards("it runs only if `# it is done …` fails".to_owned())));
 }
 
 #[test]
 fn a_command_that_waits_for_another_runs_only_then() {
-    let command = built("command", "reload", "{run: x, triggered_by: [file /f], unless: 'test -e /done'}");
+    let command = build_from_yaml("command", "reload", "{run: x, triggered_by: [file /f], unless: 'test -e /done'}");
     let mut facts = Facts::default();
     facts.insert(command.requests().remove(0), FactAnswer::Known(FactFields::from_pairs([("status", "1")])));
     assert_eq!(planned(std::slice::from_ref(&command), &facts).len(), 0);
@@ -262,10 +265,10 @@ proptest::proptest! {
         let text = |text: &str| PlainValue::from(text).to_json_line();
         let (line, pattern) = (text(&line), text(&pattern));
         for resource in [
-            built("line", "/f", &format!("{{line: {line}, ensure: {ensure}, at: {at}}}")),
-            built("line", "/f", &format!("{{line: {line}, match: {pattern}, ensure: {ensure}, after: {pattern}}}")),
-            built("block", "/f", &format!("{{content: {line}, ensure: {ensure}, at: {at}}}")),
-            built("setting", "/f", &format!("{{key: a, value: {line}, separator: b, ensure: {ensure}}}")),
+            build_from_yaml("line", "/f", &format!("{{line: {line}, ensure: {ensure}, at: {at}}}")),
+            build_from_yaml("line", "/f", &format!("{{line: {line}, match: {pattern}, ensure: {ensure}, after: {pattern}}}")),
+            build_from_yaml("block", "/f", &format!("{{content: {line}, ensure: {ensure}, at: {at}}}")),
+            build_from_yaml("setting", "/f", &format!("{{key: a, value: {line}, separator: b, ensure: {ensure}}}")),
         ] {
             let mut facts = Facts::default();
             let there = [("type", "file"), ("mode", "0644"), ("sha256", "00"), ("content", before.as_str())];

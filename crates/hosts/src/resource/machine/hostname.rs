@@ -14,6 +14,7 @@ pub const KIND: ResourceKind = ResourceKind {
     footprint: |_| Footprint::NODE,
     tools: &["awk"],
     failure: FailedChange::Restored,
+    // A node has only one host name, so the saved state needs no key: `-`.
     undo: UndoRule::Saves(|_| vec![NodeState::Value("hostname", "-".to_owned())]),
     // A node always has a host name, so there is nothing to remove.
     removal: None,
@@ -52,6 +53,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 impl_declared!(HostnameResource, KIND.name);
 
 impl Resource for HostnameResource {
+    /// All declarations share one name, so that two different host names conflict.
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }

@@ -19,9 +19,12 @@ pub const KIND: ResourceKind = ResourceKind {
     failure: FailedChange::Restored,
     undo: UndoRule::Saves(|name| vec![NodeState::Value("kernel_module", name.to_owned())]),
     removal: Some(RemovalRule {
+        // `--prune` removes a module that has left the data only if its change had set `creates`. `RemovalGuard::Never`
+        // means that no further condition can keep it.
         creation: Creation::Stated,
         ..RemovalRule::by_ensure(RemovalTurn::Kernel, RemovalGuard::Never)
     }),
+    // A mount may need the module, so the module stays before it in the plan.
     mount_order: MountOrder::Tool,
 };
 
@@ -84,7 +87,8 @@ impl Resource for KernelModuleResource {
     fn compare(&self, facts: &Facts, _effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let fact: KernelModuleFact = facts.require(self, &self.request())?;
         let (is_wanted, now) = (self.attributes.ensure.is_present(), self.attributes.now);
-        if fact.loaded == LoadState::BuiltIn && !is_wanted && now {
+        let unloads_now = now && !is_wanted;
+        if unloads_now && fact.loaded == LoadState::BuiltIn {
             return Err(self
                 .problem("it is built into the node's kernel and cannot be unloaded")
                 .help("remove it from the data, or set `now = False` to remove only its file"));
@@ -108,10 +112,13 @@ impl Resource for KernelModuleResource {
             Ensure::Absent => (OperationVerb::Remove, "unload", "kernel_module_unload"),
         };
         let file = format!("/etc/modules-load.d/{}.conf", self.name());
+        // The node keeps a copy of an existing file. The size only decides whether it is too large for that, and this
+        // one is tiny.
+        let old_file = if fact.saved { FoundFile::Size(0) } else { FoundFile::Missing };
         Ok(vec![ResourceChange {
             verb,
             creates: !fact.saved,
-            replaces: vec![ReplacedFile::new(&file, if fact.saved { FoundFile::Size(0) } else { FoundFile::Missing })],
+            replaces: vec![ReplacedFile::new(&file, old_file)],
             title: format!("{title_verb} the kernel module {}", self.name()),
             diff,
             action: OperationAction::call(function, [self.name(), if now { "now" } else { "later" }]),

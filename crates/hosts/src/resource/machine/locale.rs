@@ -28,6 +28,7 @@ struct LocaleResource {
 struct LocaleFact {
     /// The value of LANG as it is written in `file`.
     lang: String,
+    /// The file in which the node has found its settings; empty if it has none.
     file: String,
     /// The locales that `locale -a` lists.
     have: Vec<String>,
@@ -43,6 +44,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 impl_declared!(LocaleResource, KIND.name);
 
 impl Resource for LocaleResource {
+    /// All declarations share one name, so that two different locales conflict.
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }

@@ -80,6 +80,7 @@ impl Resource for RebootResource {
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
+        // A reboot after `triggered_by` is not planned here, but in `fire`.
         if !self.attributes.where_required {
             return Ok(Vec::new());
         }
@@ -88,6 +89,7 @@ impl Resource for RebootResource {
         if fact.required {
             return Ok(vec![self.build_reboot(Some(&fact.why))]);
         }
+        // A package that this plan installs may still require one, for example a kernel.
         if !effects.any_package() {
             return Ok(Vec::new());
         }
@@ -118,7 +120,7 @@ impl TriggerRules for RebootResource {
     }
 
     fn fire(&self, _what: TriggerAction, _facts: &Facts, own_changes: &[ResourceChange]) -> Option<ResourceChange> {
-        // One reboot is enough. A planned reboot with a guard may be skipped, though, so the trigger still needs its own.
+        // One reboot is enough. But a planned reboot with a guard, which is a test on the node, may be skipped.
         let is_certain = own_changes.iter().any(|change| change.guard.is_none());
         (!is_certain).then(|| self.build_reboot(None))
     }

@@ -49,13 +49,14 @@ struct SysctlAttributes {
 struct SysctlFact {
     #[field(flatten)]
     kernel: KernelValue,
-    /// The lines for the key in `file`.
+    /// The lines for the key in the file that the attribute `file` names.
     lines: String,
     /// The lines for the key in all files that are read at boot, as `PATH:NUMBER:TEXT`.
     later: String,
     /// The lines for the key in the firewall ufw's own sysctl file, in the same form.
     ufw: String,
-    /// The path under which `file` is read at boot, for example a symlink. Empty if the file is not read.
+    /// The path under which `file` is read at boot, for example a symlink. Empty if the file is not read, and `None` if the
+    /// answer does not say.
     read_as: Option<String>,
     /// The kernel module that provides the key.
     module: String,
@@ -166,7 +167,8 @@ impl Resource for SysctlResource {
 
         let (running, saved) = (fact.find_running_value(), find_saved_value(&fact.lines, &self.key));
         let sets_now = *now && (force || !fact.runs_with(value));
-        // A value that is only saved does not load a module: it may be meant for the case that another program does.
+        // With `now = False`, a key that the kernel lacks gets no module. The value may be meant for when another
+        // program loads it.
         let module = if *now || running.is_some() { fact.find_module(effects) } else { None };
         let mut change = ResourceChange {
             title: format!("set {} to {value}", self.key),
@@ -205,6 +207,7 @@ impl Resource for SysctlResource {
             self.save_in(last_file, &mut change);
         }
 
+        // The key exists at boot only if its module is loaded by then.
         if let Some(module) = module
             && fact.module_saved == ModuleAtBoot::No
         {
@@ -224,7 +227,9 @@ impl Resource for SysctlResource {
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let fact: SysctlFact = facts.read(&self.request()).ok()?;
         let value = self.attributes.value.as_ref()?;
-        let line = find_later_line(&fact.ufw, &self.key, "").filter(|line| !is_same_value(&line.value, value))?;
+        // Every file is read after one with an empty name, so this finds the last line for the key.
+        let last_line = find_later_line(&fact.ufw, &self.key, "");
+        let line = last_line.filter(|line| !is_same_value(&line.value, value))?;
 
         let problem = self
             .problem(&format!("ufw sets it to {} at boot", line.value))
@@ -254,6 +259,7 @@ impl Resource for SysctlResource {
                 Some(BootOverride::Line(line)) if line.path == SYSCTL_CONF => SYSCTL_CONF,
                 Some(_) => LAST_FILE,
             };
+            // The large line number makes it the last line of that file.
             fact.later += &format!("\n{last_file}:999999:{key} = {value}\n");
         });
     }
@@ -302,12 +308,12 @@ impl SysctlResource {
     }
 
     /// The last line for the key in the files that are read after `file` at boot.
-    fn find_later_line(&self, fact: &SysctlFact) -> Option<BootLine> {
+    fn find_line_after_own_file(&self, fact: &SysctlFact) -> Option<BootLine> {
         find_later_line(&fact.later, &self.key, fact.read_as.as_ref().unwrap_or(&self.attributes.file))
     }
 
     fn find_boot_override(&self, fact: &SysctlFact, value: &str) -> Option<BootOverride> {
-        match self.find_later_line(fact) {
+        match self.find_line_after_own_file(fact) {
             Some(line) => (!is_same_value(&line.value, value)).then_some(BootOverride::Line(line)),
             None => (fact.read_as.as_deref() == Some("")).then_some(BootOverride::FileIsNotRead),
         }
@@ -327,7 +333,7 @@ impl SysctlResource {
 
     /// Makes `change` write the key's line to `file`, or remove the line if the key should be absent.
     fn save_in(&self, file: &str, change: &mut ResourceChange) {
-        // Only suil writes to its two default files, so they have no original to keep.
+        // Only suil writes to its two default files, so the node need not keep a copy of their earlier content.
         let original = if [FILE, LAST_FILE].contains(&file) { FoundFile::Missing } else { FoundFile::Unknown };
         change.replaces.push(ReplacedFile::new(file, original));
         add_command(change, ["sysctl_save", file, &self.key].into_iter().chain(self.attributes.value.as_deref()));
@@ -337,7 +343,7 @@ impl SysctlResource {
     /// one is not known.
     fn remove(&self, fact: &SysctlFact) -> Option<ResourceChange> {
         let in_file = find_saved_value(&fact.lines, &self.key).map(|value| (self.attributes.file.as_str(), value));
-        let in_last_file = self.find_later_line(fact).filter(|line| line.path == LAST_FILE);
+        let in_last_file = self.find_line_after_own_file(fact).filter(|line| line.path == LAST_FILE);
         let saved_values = Vec::from_iter(in_file.into_iter().chain(in_last_file.map(|line| (LAST_FILE, line.value))));
         let (first_file, first_value) = saved_values.first()?;
 

@@ -31,8 +31,8 @@ fn split_interface(key: &str) -> Option<(&'static str, &str, &str)> {
     })
 }
 
-/// The key with dots. As in the files of sysctl, if a slash comes first, slashes separate the parts and dots are
-/// literal.
+/// Turns `net/ipv4/ip_forward` into `net.ipv4.ip_forward`. As in the files of sysctl, the first separator decides: if it is a
+/// slash, slashes separate the parts and dots are literal.
 fn to_dotted_key(key: &str) -> String {
     let first_separator = key.chars().find(|c| matches!(c, '.' | '/'));
     if first_separator == Some('/') { swap_separators(key) } else { key.to_owned() }
@@ -55,6 +55,7 @@ pub fn is_same_value(one: &str, other: &str) -> bool {
         return one == other;
     }
 
+    // Single numbers were compared above. As ranges, `09` and `9` would count as equal, although `09` is invalid octal.
     let has_list = one.contains([',', '-']) || other.contains([',', '-']);
     match (parse_ranges(&one), parse_ranges(&other)) {
         (Some(one), Some(other)) if has_list => one == other,
@@ -131,6 +132,7 @@ pub struct BootLine {
 }
 
 /// At boot, the files of all folders are read in the order of their names, and then /etc/sysctl.conf.
+/// Returns a key that sorts in this order.
 fn to_boot_order(path: &str) -> (bool, Option<&str>) {
     (path == SYSCTL_CONF, path.rsplit('/').next())
 }

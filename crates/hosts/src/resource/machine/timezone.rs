@@ -54,6 +54,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 impl_declared!(TimezoneResource, KIND.name);
 
 impl Resource for TimezoneResource {
+    /// All declarations share one name, so that two different zones conflict.
     fn normal_name(&self) -> String {
         super::ONLY_ONE.to_owned()
     }
@@ -89,6 +90,7 @@ impl Resource for TimezoneResource {
         }
 
         let precondition = (!fact.has_zone).then(|| format!("{zone_file} must come with a package"));
+        // The node keeps a copy of each regular file that is replaced. /etc/localtime is one only if it is no symlink.
         let files = [fact.has_text.then_some("/etc/timezone"), fact.link.is_empty().then_some("/etc/localtime")];
         Ok(vec![ResourceChange {
             title: format!("set the time zone to {}", self.name()),

@@ -96,12 +96,13 @@ impl Resource for AlternativeResource {
                 diff.add(name, Some(found), wanted.as_deref());
             }
         }
-        // Any difference besides `path` means that the program must be registered again.
+        // The diff always begins with `path`. Any further difference means that the program must be registered again.
         let registers_again = diff.attributes.len() > 1;
         if fact.path == *path && !registers_again && !force {
             return Ok(Vec::new());
         }
 
+        // With `link`, suil registers the program itself.
         let is_known = fact.known || link.is_some();
         if !is_known && !effects.any_package() {
             return Err(self
@@ -110,6 +111,7 @@ impl Resource for AlternativeResource {
                 .help("declare its package before it, or give `link`, such as `link = \"/usr/bin/editor\"`"));
         }
 
+        // The arguments are `NAME PATH [LINK PRIORITY [again]]`.
         let default_priority = DEFAULT_PRIORITY.to_string();
         let mut arguments = vec![self.name(), path.as_str()];
         if let Some(link) = link.as_deref() {

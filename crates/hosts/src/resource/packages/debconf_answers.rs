@@ -12,11 +12,11 @@ pub struct DebconfAnswers {
     pub questions: Vec<String>,
     /// The input of `debconf-set-selections`. It may contain secrets, so it is uploaded and never shown.
     pub selections: String,
-    /// Pairs of a question and the sha256 of its answer, for all questions except passwords.
+    /// Pairs of a question and the sha256 of its answer, for all questions except passwords. debconf stores these answers where
+    /// all users can read them.
     pub public_answers: Vec<[String; 2]>,
     pub password_questions: Vec<String>,
-    /// A question with a secret answer whose type is not `password`. debconf stores such an answer where all users can read
-    /// it.
+    /// One of those questions whose answer is a secret in the data, and so would be exposed.
     pub public_question: Option<String>,
 }
 

@@ -6,7 +6,7 @@ use suil_base::core::glob_matcher;
 
 #[derive(Default, Fields)]
 pub(super) struct PackageFact {
-    /// The name of the package database.
+    /// The name of the package database: `apt`, `rpm`, `apk` or `pacman`.
     tool: String,
     /// The database's lines about the package.
     pub lines: String,
@@ -101,6 +101,7 @@ pub fn version_fits(tool: PackageTool, wanted: &str, installed: &str) -> bool {
     let fits =
         |version: &str| glob_matcher::matches_items(&pattern, version.chars(), |c| *c == '*', |c, other| *c == other);
 
+    // A full version is `EPOCH:VERSION-RELEASE`.
     let without_epoch = installed.split_once(':').map_or(installed, |(_, version)| version);
     let without_release = without_epoch.rsplit_once('-').map_or(without_epoch, |(version, _)| version);
     let fits_short_form = fits(without_epoch) || fits(without_release);

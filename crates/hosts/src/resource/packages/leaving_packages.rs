@@ -3,6 +3,8 @@
 //! A package is *dropped* if it is no longer declared, a *companion* if it was installed along with a dropped one, and *recorded* if the node
 //! has noted that suil installed it. Dropped packages and their companions begin as `leaving`. Then `new`, `keep_unknown` and `keep_used`, in
 //! this order, move some of them to `staying`.
+//!
+//! "The data" is the user's declarations. The *providers* of a dependency are the packages of which one satisfies it.
 
 use super::package_contents::{PackageContents, PackageProcess, PackageSetting};
 use super::package_graph::{PackageDependency, PackageGraph};
@@ -35,6 +37,7 @@ pub enum StayReason {
     Fstab(String),
     Protected,
     Login,
+    /// The run installs packages whose dependencies are not known yet.
     UnknownArrivals,
     Unrecorded,
 }
@@ -107,6 +110,7 @@ impl LeavingPackages {
         for name in self.list_companions() {
             let reason = match name.as_str() {
                 name if access_paths::PACKAGES.contains(&name) => StayReason::Login,
+                // A plugin of a dropped server is useless without it, whoever installed it.
                 name if self.graph.is_add_on(name, &self.dropped) => continue,
                 name if !self.graph.is_recorded(name) => StayReason::Unrecorded,
                 _ if self.graph.has_unknown_arrivals => StayReason::UnknownArrivals,
@@ -119,8 +123,8 @@ impl LeavingPackages {
 
     /// Keeps the packages that the node or the data seems to use.
     pub fn keep_used(&mut self, contents: &PackageContents, users: &PackageUsers) {
-        // A dropped server is removed even if a script mentions it. A dropped program without a running unit stays in that
-        // case.
+        // A *server* is a package with a running unit, and any other package is a *program*. A dropped program stays if a script
+        // mentions it, but a dropped server does not.
         let servers = BTreeSet::from_iter(contents.list_running_units().into_iter().map(|(_, package)| package));
         let mut dropped_programs = self.dropped.clone();
         dropped_programs.retain(|name| self.graph.is_recorded(name) && !servers.contains(name));
@@ -133,6 +137,7 @@ impl LeavingPackages {
 
         // The package tool is asked last, because its reason says the least.
         for name in self.list_companions() {
+            // `orphans` are the packages that the tool itself would remove along with the dropped ones.
             if !self.graph.orphans.contains(&name) {
                 self.keep(&name, StayReason::KeptByTool);
             }
@@ -185,6 +190,7 @@ impl LeavingPackages {
                     && !self.leaving.contains(owner)
                     && (!self.graph.came_before(owner, package) || self.is_part_of_data(owner))
             };
+            // `owners` are the packages that have added the file. There are none if a person or suil has.
             if !users.pruned_paths.contains(path) && owners.iter().all(has_come_to_stay) {
                 self.keep_companion(package, StayReason::UsedBy(path.clone()));
             }
@@ -197,14 +203,14 @@ impl LeavingPackages {
         loop {
             self.keep_dependencies();
 
-            let stops = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
+            let is_stopped_by_run = |unit: &str| users.pruned_units.contains(unit) || self.has_unit(contents, unit);
             // A dropped plugin is removed even though its server has loaded it.
-            let holds_package = |PackageProcess { package, program, .. }: &PackageProcess| {
+            let keeps_package = |PackageProcess { package, program, .. }: &PackageProcess| {
                 let runs_program = dropped_programs.contains(package) && contents.names.get(program) == Some(package);
                 self.leaving.contains(package) && (runs_program || !self.dropped.contains(package))
             };
             let Some(process) =
-                contents.processes.iter().find(|process| holds_package(process) && !stops(&process.unit))
+                contents.processes.iter().find(|process| keeps_package(process) && !is_stopped_by_run(&process.unit))
             else {
                 return;
             };
@@ -258,6 +264,7 @@ impl LeavingPackages {
 
     fn keep_dependencies(&mut self) {
         loop {
+            // This repeats, because each kept package has dependencies of its own.
             let of_staying = self.graph.dependencies.iter().filter(|edge| !self.leaving.contains(&edge.package));
             let kept: Vec<_> = of_staying.flat_map(|dependency| self.list_kept_providers(dependency)).collect();
             if kept.is_empty() {

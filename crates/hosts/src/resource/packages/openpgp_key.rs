@@ -74,6 +74,7 @@ fn decode_blocks(text: &str) -> Option<Vec<u8>> {
         let (block, _) = block.split_once(PGP_END)?;
         // Headers such as `Version: …` end with an empty line.
         let lines = block.lines().skip(1).skip_while(|line| !line.trim().is_empty());
+        // The line that begins with `=` is the checksum.
         let data: String = lines.map(str::trim).take_while(|line| !line.starts_with('=')).collect();
         packets.extend(STANDARD.decode(data).ok()?);
     }
@@ -83,7 +84,7 @@ fn decode_blocks(text: &str) -> Option<Vec<u8>> {
 /// Returns the type and the body of the first packet, and the bytes after it (RFC 9580, 4.2).
 fn split_packet(bytes: &[u8]) -> Option<(u8, &[u8], &[u8])> {
     let (kind, (length, rest)) = match bytes {
-        // In the current format, the second byte says how the length is encoded. Only messages use 224 to 254.
+        // In the current format, the second byte says how the length is encoded. Keys never use 224 to 254.
         [tag @ 0xc0..=0xff, length @ 0..192, rest @ ..] => (tag & 0x3f, (usize::from(*length), rest)),
         [tag @ 0xc0..=0xff, high @ 192..224, low, rest @ ..] => {
             (tag & 0x3f, (usize::from(high - 192) * 256 + usize::from(*low) + 192, rest))

@@ -62,10 +62,10 @@ impl_declared!(PackageResource, KIND.name);
 
 impl Resource for PackageResource {
     fn requests(&self) -> Vec<FactRequest> {
-        // The package itself comes after `instead`, because the last `package` answer is stored as the state of the
-        // resource.
-        let others = self.attributes.instead.iter().map(|name| request_package(name));
-        let mut requests = Vec::from_iter(others.chain([request_package(self.name())]));
+        // `instead` lists substitutes for the package. They come first, because the last `package` answer is stored as the state
+        // of the resource.
+        let substitutes = self.attributes.instead.iter().map(|name| request_package(name));
+        let mut requests = Vec::from_iter(substitutes.chain([request_package(self.name())]));
         if self.attributes.ensure == PackageEnsure::Latest {
             requests.push(self.request_candidate());
         }
@@ -100,7 +100,9 @@ impl Resource for PackageResource {
         let answers = self.find_late_answers(facts)?;
         let what =
             format!("package `{}` has been set up already, so a new password in `debconf` has no effect", self.name());
-        (!answers.password_questions.is_empty() && !self.has_only_new_answers(facts))
+        // If the answers have certainly changed, `find_debconf_obstacle` refuses the plan instead.
+        let has_password = !answers.password_questions.is_empty();
+        (has_password && !self.has_only_new_answers(facts))
             .then(|| Problem::warning(what).help("set it with the package's own tools"))
     }
 
@@ -128,13 +130,14 @@ impl Resource for PackageResource {
     }
 
     fn simulate(&self, facts: &mut Facts) {
-        let in_file = self.attributes.source.as_ref().and_then(|source| source.find_version(facts));
-        let wanted = self.attributes.version.clone().or(in_file).or(self.read_candidate(facts).ok().flatten());
+        let version_in_file = self.attributes.source.as_ref().and_then(|source| source.find_version(facts));
+        let wanted = self.attributes.version.clone().or(version_in_file).or(self.read_candidate(facts).ok().flatten());
 
         let request = request_package(self.name());
         let mut fact = facts.read(&request).unwrap_or_else(|_| PackageFact::of_family(&facts.family));
         let found = InstalledPackage::read(&fact, &facts.family).unwrap_or_default();
         let installed = found.versions.first().filter(|_| found.state == PackageState::Installed);
+        // A plausible version is enough: `1.2` for `1.2*`, and `0` if nothing is known.
         let version = wanted.as_ref().or(installed).map_or("0", String::as_str).replace('*', "");
 
         fact.presence = None;
@@ -151,6 +154,7 @@ impl Resource for PackageResource {
 pub fn find_debconf_obstacle(resource: &dyn Resource, facts: &Facts) -> Option<Obstacle> {
     let package = resource.downcast::<PackageResource>()?;
     let answers = package.find_late_answers(facts)?;
+    // Each question is followed by the digest of its answer, or by `-` for a password.
     let mut arguments = Vec::from_iter(answers.public_answers.iter().flatten().map(String::as_str));
     if package.has_only_new_answers(facts) {
         arguments.extend(answers.password_questions.iter().flat_map(|question| [question.as_str(), "-"]));
@@ -170,6 +174,7 @@ impl PackageResource {
         FactRequest::typed::<CandidateFact>("candidate", [self.name()])
     }
 
+    /// The *candidate*: the version that the repositories offer, if it is newer than the installed one.
     pub fn read_candidate(&self, facts: &Facts) -> Result<Option<String>, Problem> {
         let fact: CandidateFact =
             facts.read(&self.request_candidate()).map_err(|why| self.unknown_state_problem(&why))?;
@@ -192,7 +197,9 @@ impl PackageResource {
 
         let applied = self.read_applied_digest(facts);
         let matches_applied = |has_secret| applied == Some(digest_declaration(self, has_secret, facts));
-        (!matches_applied(false) && !matches_applied(true)).then_some(answers)
+        // A declaration with a secret has another kind of digest. Whether it has one is not known here, so both are tried.
+        let is_unchanged = [false, true].into_iter().any(matches_applied);
+        (!is_unchanged).then_some(answers)
     }
 
     /// The digest of the declaration that was last applied to the node.
@@ -200,7 +207,8 @@ impl PackageResource {
         NodeMemory::read(facts).find_note(&name_subject(self))?.declared.clone()
     }
 
-    /// debconf forgets passwords. But if a changed declaration has nothing except answers, then its answers have changed.
+    /// For a declaration that has changed: true if `debconf` is its only attribute, so that the answers must be what has changed.
+    /// This is the only way to know that a password is new, because debconf forgets passwords.
     fn has_only_new_answers(&self, facts: &Facts) -> bool {
         self.declaration().attributes.as_map().is_some_and(|attributes| attributes.len() == 1)
             && self.read_applied_digest(facts).is_some()

@@ -70,6 +70,7 @@ impl PackageAttributes {
     /// Reads the attributes, and checks the name of the package and that no attributes contradict each other.
     pub fn read_checked(from: &ResourceAttributes<'_>) -> Result<PackageAttributes, Problem> {
         if let Err(problem) = check_name(from, from.name) {
+            // A common slip is to write several packages as one name, such as `git, curl`.
             let mut names = from.name.split([' ', ',']).filter(|name| !name.is_empty());
             let is_list = names.all(|name| check_name(from, name).is_ok());
             let help = "write one entry for each package, or `tools: !CODE package(\"git\", \"curl\")`; suil installs them together";
@@ -111,7 +112,7 @@ impl PackageAttributes {
         upgrades_file.then(|| from.attribute_problem("ensure", "is `latest`, but `source` is a file"))
     }
 
-    /// The options of `package_change` on the node.
+    /// The options for the shell function `package_change`.
     pub fn list_options(&self) -> Vec<String> {
         let no_recommends = (self.recommends == Some(false)).then_some("no-recommends");
         self.allow.iter().map(|effect| effect.word()).chain(no_recommends).map(str::to_owned).collect()

@@ -37,8 +37,10 @@ impl PackageResource {
             _ => upgrade.or(self.attributes.version.clone()),
         };
 
-        let is_coming = file == Some(&PackageFile::Coming);
-        if is_upgrade || is_coming || !is_satisfied(found, version.as_deref()) {
+        // If an earlier operation writes the package file, its version is not known yet.
+        let is_file_coming = file == Some(&PackageFile::Coming);
+        let needs_installation = is_upgrade || is_file_coming || !is_satisfied(found, version.as_deref());
+        if needs_installation {
             self.check_hold(found, &format!("cannot become {}", version.as_deref().unwrap_or("present")))?;
         } else if !force {
             let is_dependency = found.is_dependency && found.state == PackageState::Installed;
@@ -47,13 +49,15 @@ impl PackageResource {
 
         let tool = found.tool.rules();
         let star = version.as_deref().and_then(|version| version.split_once('*'));
-        if !tool.has_inner_star && star.is_some_and(|(_, behind)| !behind.is_empty()) {
+        let has_text_after_star = star.is_some_and(|(_, behind)| !behind.is_empty());
+        if has_text_after_star && !tool.has_inner_star {
             let problem = self.problem(&format!("{} allows `*` only at the end of `version`", found.tool.name()));
             return Err(problem.help("write it like `1.26*`"));
         }
 
         let mut step = self.build_step(PackageAction::Install);
         match &version {
+            // This tool would pin the package to a version that the command names.
             Some(_) if is_upgrade && !tool.upgrades_by_version => step.action = PackageAction::Latest,
             Some(version) if is_upgrade || self.attributes.source.is_none() => step.spec += &format!("={version}"),
             _ => step.spec = self.build_source_spec(found, file)?,
@@ -64,20 +68,21 @@ impl PackageResource {
             step.allow.push(SideEffect::Repair.word().to_owned());
         }
 
-        let object = match (&self.attributes.source, &version) {
+        let title_object = match (&self.attributes.source, &version) {
             (Some(source), _) if !is_upgrade => format!("{} from {}", self.name(), source.text()),
             (_, Some(version)) => format!("{} {version}", self.name()),
             (_, None) => self.name().to_owned(),
         };
-        step.title = Some((if needs_repair { "repair" } else { "install" }, object));
+        step.title = Some((if needs_repair { "repair" } else { "install" }, title_object));
 
         let is_new = matches!(found.state, PackageState::Absent | PackageState::Leftovers);
         let verb = if is_new { OperationVerb::Create } else { OperationVerb::Change };
-        let after = if is_coming { "the version in the file" } else { version.as_deref().unwrap_or("installed") };
+        let after = if is_file_coming { "the version in the file" } else { version.as_deref().unwrap_or("installed") };
 
         let mut change = self.build_change(found, verb, step, Some(after));
         change.brings = self.list_effects(is_new);
-        change.judged_then = is_coming.then(|| ChangeNote::Precondition("the version is known only then".to_owned()));
+        change.judged_then =
+            is_file_coming.then(|| ChangeNote::Precondition("the version is known only then".to_owned()));
         if found.tool == PackageTool::Apt
             && let Some(answers) = &self.attributes.debconf
         {
@@ -125,6 +130,7 @@ impl PackageResource {
         ResourceChange {
             diff: ResourceDiff::of(self.name(), Some(&before), Some("installed for itself")),
             remarks: vec![("note", "nothing is installed; the package is only protected from autoremove".to_owned())],
+            // A mark cannot lock suil out, even for sudo or sshd, so no test of the login is needed.
             guards_access: false,
             ..self.build_change(found, OperationVerb::Change, step, None)
         }
@@ -138,6 +144,7 @@ impl PackageResource {
         let purges = self.attributes.ensure == PackageEnsure::Purged && found.tool.rules().purges;
         let is_absent = found.state == PackageState::Absent || (found.state == PackageState::Leftovers && !purges);
         if is_absent {
+            // It is absent now, but another new package may bring it along.
             return Ok(effects.any_new_package_but(self.name()).then(|| self.avoid(found)));
         }
 
@@ -209,6 +216,7 @@ impl PackageResource {
             Undo::needless()
         };
 
+        // `states` is what the node saves before the change, and `stays` is what an undo does not take back, with the reason.
         if is_new {
             undo.states = vec![NodeState::NewUnits];
             undo.stays = vec![(self.id().to_string(), STAYS)];

@@ -10,7 +10,7 @@ use suil_base::core::OrderBy;
 pub struct PackageContents {
     /// The package of each unit and template.
     pub units: BTreeMap<String, String>,
-    /// The substate of each active unit of the node.
+    /// The substate of each active unit of the node, such as `running` or `exited`.
     pub active_units: BTreeMap<String, String>,
     /// Each account, with the packages that have created it.
     pub accounts: Vec<(String, Vec<String>)>,
@@ -24,9 +24,9 @@ pub struct PackageContents {
     pub kernel: BTreeSet<String>,
     /// Each package, with a mount point in /etc/fstab that needs one of its programs.
     pub mounts: BTreeSet<(String, String)>,
-    /// Each package, with a folder of data that its own script may delete.
+    /// Each package, with a folder of data that the package's removal script may delete.
     pub deletions: BTreeSet<(String, String)>,
-    /// Each package, with an account that its own script may delete, or with the variable that names the account.
+    /// Each package, with an account that its removal script may delete, or with the `$VARIABLE` that names the account.
     account_deletions: Vec<(String, String)>,
     /// Each package, with a version that can be installed.
     pub offers: BTreeSet<(String, String)>,
@@ -58,8 +58,9 @@ pub struct PackagedOriginal {
     pub packages: Vec<String>,
     /// True if the file still exists after its package is removed.
     pub outlives_package: bool,
-    /// The path of the original that suil has kept.
+    /// The path of the copy that the node made before suil first changed the file.
     pub copy: String,
+    /// The digest of that copy.
     pub sha256: String,
 }
 
@@ -114,10 +115,11 @@ impl PackageContents {
         self.units.get(unit).or_else(|| self.units.get(&find_template(unit)?))
     }
 
-    /// The units that run, listen or wait for a time, each with its package. They are in the order in which they can be stopped:
-    /// nothing starts a stopped service again, and an instance comes before the unit that it is a part of.
+    /// The running services, sockets and timers, each with its package, in the order in which they can be stopped. Sockets and
+    /// timers come first, or they would start their service again. An instance comes before the unit that it is a part of.
     ///
-    /// A unit that has only done some setup is left out. Stopping it may take down much more, such as all block devices.
+    /// A unit that has only done some setup (`exited`) is left out. Stopping it may take down much more, such as all
+    /// block devices.
     pub fn list_running_units(&self) -> Vec<(&String, &String)> {
         let running = self.active_units.iter().filter(|(_, state)| *state != "exited");
         let mut units: Vec<_> = running.filter_map(|(unit, _)| Some((unit, self.find_package(unit)?))).collect();

@@ -10,11 +10,11 @@ pub struct PackageGraph {
     pub automatic: BTreeSet<String>,
     /// The packages that are essential or held.
     pub protected: BTreeSet<String>,
-    /// The packages that the package tool itself would remove along with those that have left the data.
+    /// The packages that the package tool itself would remove along with those that are no longer declared.
     pub orphans: BTreeSet<String>,
     /// The packages that conflict with a package which the run installs.
     pub replaced: BTreeSet<String>,
-    /// The first package of the data that causes such a conflict.
+    /// The first declared package that causes such a conflict.
     pub successor: Option<String>,
     /// True if the run installs packages whose dependencies are not known yet.
     pub has_unknown_arrivals: bool,
@@ -32,7 +32,7 @@ pub struct PackageDependency {
 }
 
 /// When a package came to the node. suil numbers its installations, and records which packages were there before each one,
-/// and which came with it.
+/// and which came with it. The derived order is the order in time.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 struct PackageArrival {
     installation: u64,
@@ -59,6 +59,7 @@ impl PackageGraph {
                         providers: providers.split_whitespace().map(str::to_owned).collect(),
                     });
                 }
+                // `earlier` was there before the installation with this number, and `package` came with it.
                 [kind @ ("earlier" | "package"), name, number] => {
                     let Ok(installation) = number.parse() else { continue };
                     let arrival = PackageArrival { installation, is_by_suil: kind == "package" };
@@ -70,7 +71,7 @@ impl PackageGraph {
         graph
     }
 
-    /// Leaves out a package that the data itself removes.
+    /// Leaves out a package that is declared as absent.
     pub fn remove(&mut self, name: &str) {
         self.versions.remove(name);
         self.dependencies.retain(|dependency| dependency.package != name);
@@ -126,11 +127,11 @@ impl PackageGraph {
 
     /// True for a plugin that needs one of `servers`, and that only they recommend. apt removes it with them, whoever installed it.
     pub fn is_add_on(&self, name: &str, servers: &BTreeSet<String>) -> bool {
-        let mut incoming =
+        let mut dependencies_on_it =
             self.dependencies.iter().filter(|edge| edge.package != name && edge.providers.contains(name));
-        let mut needs = self.dependencies.iter().filter(|edge| edge.package == name && !edge.is_optional);
+        let mut its_own_needs = self.dependencies.iter().filter(|edge| edge.package == name && !edge.is_optional);
 
-        incoming.all(|edge| edge.is_optional && servers.contains(&edge.package))
-            && needs.any(|edge| edge.providers.is_subset(servers))
+        dependencies_on_it.all(|edge| edge.is_optional && servers.contains(&edge.package))
+            && its_own_needs.any(|edge| edge.providers.is_subset(servers))
     }
 }

@@ -21,7 +21,8 @@ struct PrunedPackage {
     lost_versions: Vec<String>,
 }
 
-/// Extends the removal of one of the dropped packages to all companions. The other dropped packages join its transaction.
+/// Extends the removal of one package that is no longer declared to all companions. Other such packages are removed by the same
+/// call of the package tool.
 pub fn add_companions(
     removal: Arc<dyn Resource>,
     packages: &LeavingPackages,
@@ -33,10 +34,12 @@ pub fn add_companions(
     let lost = versions.clone().into_iter().filter(|version| !contents.offers.contains(version));
     let lost_versions: Vec<String> = lost.map(|(name, version)| format!("{name} {version}")).collect();
     if !lost_versions.is_empty() {
-        // The newest version of one package may not accept the old versions of the others.
+        // An undo then takes the newest versions of all packages, because a new one may not accept the old versions of
+        // the others.
         versions.clear();
     }
 
+    // After the removal, the processes of the active services must be gone. An undo stops the idle units again.
     let is_idle = |unit: &&String| !contents.active_units.contains_key(*unit) && !unit.contains('@');
     let idle_units = contents.units.keys().filter(is_idle).filter(|unit| packages.has_unit(contents, unit));
     let services =
@@ -76,9 +79,10 @@ impl Resource for PrunedPackage {
         for name in &self.companions {
             let found = InstalledPackage::find(name, facts).map_err(|why| path::unknown_state_problem(self, &why))?;
 
-            // Someone may have marked the companion as manually installed since the plan was made. The plan then differs,
-            // and is not applied.
-            if found.is_dependency || found.tool != PackageTool::Apt {
+            // Someone may have marked the companion as manually installed since the plan was made. Leaving it out makes this plan
+            // differ from the one that was shown, so it is not applied.
+            let is_marked_as_manual = found.tool == PackageTool::Apt && !found.is_dependency;
+            if !is_marked_as_manual {
                 let step = PackageStep::new(PackageAction::Remove, name);
                 transaction.steps.push(PackageStep { title: None, was_dependency: true, ..step });
             }

@@ -40,13 +40,13 @@ struct PythonAttributes {
 #[derive(Fields)]
 struct EnvironmentFact {
     state: EnvironmentState,
-    /// The folder of each package.
+    /// The folder of each installed package, as `NAME-VERSION`.
     packages: Vec<String>,
     /// True if the node has python3.
     python: bool,
     /// `NAME:NUMBER`; empty if the folder is missing.
     owner: String,
-    /// A user other than the owner who can write to the environment.
+    /// A sentence about a user other than the owner who can write to the environment; empty if nobody can.
     writer: Option<String>,
 }
 
@@ -62,7 +62,7 @@ enum EnvironmentState {
 
 #[derive(Default, Fields)]
 struct ExtrasFact {
-    /// The requirements of the installed packages that depend on an extra.
+    /// The requirements of the installed packages that depend on an *extra*, such as `async` in `flask[async]`.
     lines: Vec<String>,
 }
 
@@ -123,6 +123,7 @@ impl Resource for PythonEnvironment {
         }
 
         let PythonAttributes { requirements, owner, .. } = &self.attributes;
+        // A broken environment is made anew too.
         let is_new = fact.state != EnvironmentState::Present;
         let (mut missing, diff) = self.compare_packages(&fact.read_versions(), facts, force);
         missing.extend(self.find_outdated_requirements(facts, effects)?);
@@ -156,7 +157,8 @@ impl Resource for PythonEnvironment {
 
         // Root must not run code that another user can change. If the environment gets a new owner other than root, the
         // node checks this after the change.
-        if other_owner.is_none() || ["root", "0"].contains(&owner.as_str()) {
+        let is_for_root = ["root", "0"].contains(&owner.as_str());
+        if other_owner.is_none() || is_for_root {
             let writer = fact.writer.as_deref().unwrap_or_default();
             change.judged_then = other_writer::check_other_writer(self, owner, writer, effects)?;
         }
@@ -165,6 +167,7 @@ impl Resource for PythonEnvironment {
                 let help = "declare package(\"python3-venv\") before it";
                 return Err(self.problem("the node has no python3").help(help));
             }
+            // A change has room for one note in the plan, so this replaces any note about another writer.
             change.judged_then = Some(ChangeNote::Precondition("python3 must come with a package".to_owned()));
         }
         Ok(vec![change])
@@ -189,6 +192,7 @@ impl Resource for PythonEnvironment {
             fact.owner = self.attributes.owner.clone();
         });
 
+        // Without this answer, no package of an extra counts as missing.
         facts.answers.remove(&self.request_extras());
         if let Some(request) = self.request_requirements() {
             facts.simulate(&request, |fact: &mut RequirementsFact| fact.state = RequirementsState::Installed);
@@ -234,10 +238,10 @@ impl PythonEnvironment {
         let (mut missing, mut diff) = (Vec::new(), ResourceDiff::default());
         for package in &self.attributes.packages {
             let installed = versions.get(&package.name).map(String::as_str);
-            let mut needed = extras.lines.iter().filter_map(|line| package.find_extra_package(line));
+            let mut packages_of_extras = extras.lines.iter().filter_map(|line| package.find_extra_package(line));
 
             let mut after = package.describe_versions();
-            if needed.any(|name| !versions.contains_key(&name)) {
+            if packages_of_extras.any(|name| !versions.contains_key(&name)) {
                 after += &format!(", with {}", package.extras.join(", "));
             } else if !force && installed.is_some_and(|version| package.accepts(version)) {
                 continue;

@@ -13,6 +13,7 @@ pub struct PythonPackage {
     pub name: String,
     /// Empty if any version will do.
     versions: VersionSpecifiers,
+    /// The optional features in brackets, such as `async`. Each may need further packages.
     pub extras: Vec<String>,
 }
 
@@ -59,7 +60,8 @@ impl PythonPackage {
         non_empty(&self.versions.to_string()).unwrap_or("installed").trim_start_matches('=').to_owned()
     }
 
-    /// Returns a version that pip could choose, for simulated facts: a bound itself, or a version just above it.
+    /// Returns a version that pip could choose, to predict the state after an installation: a bound itself, or a
+    /// version just above it.
     pub fn find_example_version(&self) -> String {
         let bounds = self.versions.iter().map(|bound| bound.version());
         let mut near = bounds.flat_map(|bound| [bound.to_string(), format!("{}.0.0.1", bound.only_release())]);

@@ -25,7 +25,7 @@ pub const KIND: ResourceKind = ResourceKind {
     mount_order: MountOrder::Tool,
 };
 
-const ADDRESSES: [&str; 3] = ["uris", "metalink", "mirrorlist"];
+const ADDRESS_ATTRIBUTES: [&str; 3] = ["uris", "metalink", "mirrorlist"];
 
 #[derive(Debug)]
 struct RepositoryResource {
@@ -41,9 +41,9 @@ struct RepositoryResource {
 #[derive(Debug)]
 struct RepositoryFiles {
     tool: PackageTool,
-    /// The key, if there is one, and then the source file.
+    /// The key, if there is one, and then the *source file*, which tells the tool about the repository.
     files: Vec<Arc<dyn Resource>>,
-    /// The path of the source file, which has the addresses.
+    /// The path of the source file.
     source: String,
     fault: Option<RepositoryFault>,
 }
@@ -69,7 +69,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         return Err(from.attribute_problem("uris", "is missing").expected("expected `uris = \"https://…\"`"));
     }
 
-    let is_outside_login =
+    let has_secret_outside_login =
         |(index, uri): (usize, &String)| from.secrets.has_item("uris", &index.to_string()) && !uri.contains('@');
     let files_by_tool = PackageTool::ALL.into_iter().map(|tool| build_files(from, &settings, tool));
     Ok(Arc::new(RepositoryResource {
@@ -77,7 +77,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         common: from.common(from.name)?,
         present,
         enabled: settings.enabled,
-        has_secret_path: settings.uris.iter().enumerate().any(is_outside_login),
+        has_secret_path: settings.uris.iter().enumerate().any(has_secret_outside_login),
     }))
 }
 
@@ -90,23 +90,24 @@ fn build_files(
     let to_content = |text: &str| present.then(|| FileContent::Bytes(text.as_bytes().into()));
     let mut values = PlainValue::from_texts([("ensure", settings.ensure.word())]);
 
-    let key = (rules.key_path)(from.name, settings.key_name.as_deref());
+    let key_path = (rules.key_path)(from.name, settings.key_name.as_deref());
     let mut files = match &settings.key {
-        _ if !present => vec![build_root_file(from, &key, None, &values)?],
+        _ if !present => vec![build_root_file(from, &key_path, None, &values)?],
         None => Vec::new(),
-        Some(RepositoryKey::Address(url)) => vec![build_downloaded_key(from, &key, url, &settings.fingerprints)?],
-        Some(RepositoryKey::Text(text)) => vec![build_root_file(from, &key, to_content(text), &values)?],
+        Some(RepositoryKey::Address(url)) => vec![build_downloaded_key(from, &key_path, url, &settings.fingerprints)?],
+        Some(RepositoryKey::Text(text)) => vec![build_root_file(from, &key_path, to_content(text), &values)?],
     };
 
     let source = (rules.source_path)(from.name);
-    let text = (rules.format_source)(settings, from.name, &key);
+    let text = (rules.format_source)(settings, from.name, &key_path);
     if rules.shares_source_file {
+        // pacman has one file for all repositories, so this one is a marked `block` in it.
         values.set("marker", format!("repository {}", from.name));
         values.set("content", text);
         files.push(build_resource("block", &source, &values, None, from.place)?);
     } else {
-        // The package tools read their sources as root.
-        if present && ADDRESSES.iter().any(|name| from.secrets.has(name)) {
+        // A file with a secret can be private, because the package tools read their sources as root.
+        if present && ADDRESS_ATTRIBUTES.iter().any(|name| from.secrets.has(name)) {
             values.set("mode", "0600");
         }
         files.push(build_root_file(from, &source, to_content(&text), &values)?);
@@ -152,6 +153,7 @@ impl Resource for RepositoryResource {
         let folders = tool_files.files.iter().map(|file| path::parent_folder(file.name()).to_owned());
         effects.brought.extend(folders.map(Effect::Path));
 
+        // The last change gives the verb. That is the change of the source file, unless only the key differs.
         let (mut changes, mut verb) = (Vec::new(), None);
         for file in &tool_files.files {
             // The name of a `block` also has its marker, so the path comes from its claim.
@@ -201,7 +203,9 @@ impl RepositoryResource {
 
     /// Builds the check on the node for another source list with the same address and another key, which apt would refuse.
     fn build_conflict_check(&self, tool_files: &RepositoryFiles, effects: &PlannedEffects) -> Option<Obstacle> {
-        if tool_files.tool != PackageTool::Apt || !self.present || !self.enabled || effects.follows_command {
+        // An earlier command may remove the other list, so that list is no reason to refuse.
+        let is_read_by_apt = tool_files.tool == PackageTool::Apt && self.present && self.enabled;
+        if !is_read_by_apt || effects.follows_command {
             return None;
         }
 
@@ -213,6 +217,7 @@ impl RepositoryResource {
             addresses.split(' ').flat_map(|address| suites.split(' ').map(move |suite| format!("{address} {suite}")));
         let pairs = Vec::from_iter(pairs).join(" ");
 
+        // The check skips the lists that earlier operations change.
         let changed = effects.settled.iter().flat_map(|resource| resource.id().footprint().paths);
         let changed = Vec::from_iter(changed.filter(|path| path.starts_with("/etc/apt/sources.list")));
         let mut call = vec!["print_contradicting_sources", &pairs, key, &tool_files.source];
@@ -261,7 +266,9 @@ impl RepositoryResource {
             ..ResourceChange::default()
         };
 
-        if changes.iter().all(|(_, change)| change.guard.is_some()) && !self.present {
+        // A removal has a guard, which is a test on the node, if its file is missing now but an earlier operation may bring it.
+        let is_conditional_removal = !self.present && changes.iter().all(|(_, change)| change.guard.is_some());
+        if is_conditional_removal {
             let tests: Vec<String> = changes.iter().map(|(path, _)| format!("[ -e {} ]", shell::quote(path))).collect();
             let (bringer, precondition) = path::name_bringer(&tool_files.source, effects);
             merged.guard = Some(CommandGuard::only_if(&tests.join(" || "), "it does not exist"));
@@ -270,11 +277,13 @@ impl RepositoryResource {
         }
 
         let paths = tool_files.files.iter().filter_map(|file| file.claim()).map(|(path, _)| path);
+        // The node restores these files if the script fails before `repository_done`.
         let mut script = format!("repository_keep {}\n", shell::join(paths));
         for (path, change) in changes {
             merged.replaces.extend(change.replaces);
             merged.undo.join(change.undo);
-            add_file_diff(&mut merged.diff, change.diff, path, path == tool_files.source);
+            let is_source = path == tool_files.source;
+            add_file_diff(&mut merged.diff, change.diff, path, is_source);
 
             // Each part runs as its own script, with its own upload as `$1`.
             let mut action = change.action;

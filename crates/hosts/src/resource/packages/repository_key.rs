@@ -13,7 +13,7 @@ const RSA_BEGIN: &str = "-----BEGIN PUBLIC KEY-----";
 #[derive(Debug)]
 pub enum RepositoryKey {
     Text(String),
-    /// The control machine downloads the key when it is needed.
+    /// The control machine, on which suil runs, downloads the key when it is needed.
     Address(String),
 }
 
@@ -93,6 +93,7 @@ pub fn build_downloaded_key(
     let source = Arc::new(ControlDownload { url, headers: Vec::new(), sha256: None, fingerprints });
     let file = FileResource {
         content: Some(FileContent::Download(Arc::clone(&source))),
+        // The digest is not known before the download. `compare` decides it.
         sha256: Some(String::new()),
         shown: false,
         ..FileResource::new("file", from.common(path)?, path.to_owned(), DesiredAccess::root(0o644))
@@ -115,6 +116,7 @@ impl Resource for DownloadedKey {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let found = facts.require::<PathState>(self, &self.request())?;
         let found_keys = PublicKeys::read(found.content.as_deref().unwrap_or_default()).ok();
+        // After an earlier change of the same plan, the facts have only the fingerprints and not the content.
         let is_simulated = found.fingerprints == Some(self.format_fingerprints());
         let is_same = is_simulated || found_keys.as_ref().is_some_and(|keys| keys.have(&self.source.fingerprints));
 

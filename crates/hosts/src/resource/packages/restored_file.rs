@@ -34,6 +34,7 @@ impl Resource for RestoredFile {
         PlainValue::from_texts([("path", self.name()), ("source", &self.original.copy)])
     }
 
+    /// The file is not declared, so the node must not list it as managed by suil.
     fn is_wanted(&self) -> bool {
         false
     }
@@ -41,14 +42,17 @@ impl Resource for RestoredFile {
     fn compare(&self, facts: &Facts, _: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let PackagedOriginal { path, copy, sha256, .. } = &self.original;
         let found: PathState = facts.require(self, &request_digest(path))?;
-        if found.kind != PathType::File || found.sha256.as_ref() == Some(sha256) {
+        let has_original_content = found.sha256.as_ref() == Some(sha256);
+        if found.kind != PathType::File || has_original_content {
             return Ok(Vec::new());
         }
 
-        // If suil has written only some lines, it cannot tell whether the others were edited by hand.
-        let is_whole =
+        // The node notes a digest if suil has written the whole file. If suil has written only some lines, the others may have
+        // been edited by hand, so the node first keeps a copy.
+        let is_written_whole =
             NodeMemory::read(facts).find_note(&name_path_subject(path)).is_some_and(|note| note.digest.is_some());
-        let preparation = if is_whole { String::new() } else { ReplacedFile::new(path, FoundFile::Edited).to_script() };
+        let preparation =
+            if is_written_whole { String::new() } else { ReplacedFile::new(path, FoundFile::Edited).to_script() };
 
         let replaced = ReplacedFile::with_state(path, &found);
         Ok(vec![ResourceChange {
@@ -56,7 +60,8 @@ impl Resource for RestoredFile {
             action: OperationAction::call("restore_original", [copy, path]),
             guard: Some(CommandGuard::only_if(&format!("[ -f {} ]", shell::quote(path)), "its package has removed it")),
             preparation,
-            remarks: Vec::from_iter((!is_whole).then(|| ("keeps", originals::EDITED_COPY.to_owned()))),
+            remarks: Vec::from_iter((!is_written_whole).then(|| ("keeps", originals::EDITED_COPY.to_owned()))),
+            // The node stops listing the file as one that suil has changed.
             removed_parts: Vec::from_iter(replaced.list_entry()),
             replaces: vec![replaced],
             guards_access: found.is_access_path(path),

@@ -12,13 +12,13 @@ pub struct ToolRules {
     pub database: &'static str,
     /// Reads the lines of that database for one package.
     pub parse: fn(&str) -> InstalledPackage,
-    /// Formats the line of that database for a name and a version, for simulated facts.
+    /// Formats the line of that database for a name and a version, to predict the state after an installation.
     pub format_installed: fn(&str, &str) -> String,
-    /// True if a desired version may omit the epoch and the release.
+    /// True if a desired version may omit the epoch and the release: `1.1` for `4:1.1-1.el9`.
     pub has_short_versions: bool,
     /// True if a desired version may have `*` before its end.
     pub has_inner_star: bool,
-    /// False if a version in a command would pin the package.
+    /// True if an upgrade names the new version. False for a tool that would then pin the package to it.
     pub upgrades_by_version: bool,
     /// True if it can install from a chosen repository or from a file.
     pub takes_source: bool,
@@ -30,6 +30,7 @@ pub struct ToolRules {
     pub settings: &'static [&'static str],
     /// The path of a repository's key, from the repository's name and its `key_name`.
     pub key_path: fn(&str, Option<&str>) -> String,
+    /// The path of the file that tells the tool about a repository, from the repository's name.
     pub source_path: fn(&str) -> String,
     /// True if all repositories are blocks of one file.
     pub shares_source_file: bool,

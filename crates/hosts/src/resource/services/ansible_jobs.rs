@@ -21,16 +21,17 @@ struct CronLine<'a> {
 }
 
 impl<'a> CronLine<'a> {
-    /// `user` is the owner of a crontab, whose lines have no user.
+    /// `user` is the owner of a personal crontab, whose lines have no user. With `None`, the user is read from the line.
     fn parse(line: &'a str, user: Option<&'a str>) -> Option<CronLine<'a>> {
         let mut rest = line.trim();
-        let count = if rest.trim_start_matches('#').starts_with('@') { 1 } else { 5 };
+        // A schedule is a word such as `@daily`, or five fields. Ansible puts `#` before a disabled job.
+        let schedule_words = if rest.trim_start_matches('#').starts_with('@') { 1 } else { 5 };
         let mut take_word = || {
             let (word, after) = rest.split_once([' ', '\t'])?;
             rest = after.trim_start();
             Some(word)
         };
-        let schedule = (0..count).map(|_| take_word()).collect::<Option<_>>()?;
+        let schedule = (0..schedule_words).map(|_| take_word()).collect::<Option<_>>()?;
         let user = user.or_else(take_word)?;
         Some(CronLine { schedule, user, command: rest })
     }
@@ -81,8 +82,8 @@ impl<'a> AnsibleJob<'a> {
     }
 }
 
-/// The name and the file under which Ansible would look for a job. If suil writes the job there, a user can return to
-/// Ansible without getting a second copy.
+/// The *place* of a job: the name and the file under which Ansible would look for it. If suil writes the job there, a
+/// user can return to Ansible without getting a second copy.
 #[derive(Debug)]
 pub(super) struct AnsiblePlace {
     name: String,
@@ -143,6 +144,7 @@ impl AnsiblePlace {
     }
 
     fn build_creation(&self, line: &CronLine) -> ResourceChange {
+        // For the shell function, an empty file means the crontab of the user.
         let file = self.file.as_deref().unwrap_or_default();
         let shown = self.file.clone().unwrap_or_else(|| format!("the crontab of {}", line.user));
         let text = line.format_for(file);
@@ -164,9 +166,10 @@ impl AnsiblePlace {
 #[derive(Debug)]
 pub(super) struct WantedJobs {
     pub name: String,
-    /// The content of its file in `/etc/cron.d` as it would be without a script; empty if the job should be absent.
+    /// The content of its file in `/etc/cron.d`, with the command as it is declared; empty if the job should be absent.
     pub content: String,
-    /// True if a private script has its command, so that the job cannot stay in Ansible's line.
+    /// True if its command was moved to a private script, for example because of a secret, so that the job cannot stay
+    /// in Ansible's line.
     pub has_script: bool,
     /// The user of a job that should be absent.
     pub absent_user: Option<String>,
@@ -189,12 +192,16 @@ impl WantedJobs {
         let single_job = if is_one_line { CronLine::parse(&self.content, None) } else { None };
 
         match (single_job, twins.as_slice(), &self.place) {
+            // The twin is updated where it is, and no file of suil is written.
             (Some(wanted), [twin], _) if is_new || is_own_file(twin) => {
                 return (wanted != twin.line).then(|| twin.build_change(Some(&wanted))).into_iter().collect();
             }
+            // A new job with a place is written as Ansible would write it.
             (Some(wanted), [], Some(place)) if is_new => return vec![place.build_creation(&wanted)],
             _ => {}
         }
+
+        // A twin in the resource's own file is replaced with that file.
         changes.extend(twins.iter().filter(|job| !is_own_file(job)).map(|job| job.build_change(None)));
         changes
     }
@@ -206,7 +213,7 @@ impl WantedJobs {
         facts.put(&request_ansible_jobs(), &AnsibleJobsFact { jobs: kept.cloned().collect() });
     }
 
-    /// The jobs that equal a wanted one, or have its user and the name of the resource.
+    /// The jobs that equal a wanted one, or have its user and the name of the resource. With a place, only the name decides.
     fn find_twins<'r>(&self, records: &'r [String]) -> Vec<AnsibleJob<'r>> {
         let lines =
             self.content.lines().filter(|line| line.starts_with(|c: char| c.is_ascii_digit() || "*@".contains(c)));

@@ -33,7 +33,7 @@ pub const KIND: ResourceKind = ResourceKind {
 #[derive(Debug)]
 struct ContainerResource {
     common: CommonAttributes,
-    /// `None`: the container is absent.
+    /// The declared container; `None` if it should be absent.
     spec: Option<ContainerSpec>,
     /// The container as suil 0.2.0 wrote it. A container that still runs in that form is not restarted only because suil
     /// was upgraded.
@@ -43,8 +43,9 @@ struct ContainerResource {
     /// The file with the secret environment variables.
     secrets: Arc<dyn Resource>,
     secret_labels: PrivateFile,
-    /// Removes the file that the node writes for the volumes of the image.
+    /// The node writes this file itself, with names for the volumes of the image. suil only removes it with the container.
     volume_options: PrivateFile,
+    /// Both forms are built, because only the node can tell whether its engine reads quadlets.
     unit: ContainerUnit,
     quadlet: ContainerUnit,
 }
@@ -78,6 +79,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         options.map(|options| ContainerSpec::new(from.name, engine.unwrap_or(ContainerEngine::Podman), options));
     let spec = earlier_spec.as_ref().map(|spec| spec.to_safe_form(&from.secrets));
 
+    // Without a text, a private file is absent.
     let labels = spec.as_ref().and_then(|spec| spec.secret_labels.format_file());
     let secret_labels = PrivateFile::build(from, &find_companion_path(from.name, "labels"), "root", labels)?;
     let volume_options = PrivateFile::build(from, &find_companion_path(from.name, "volumes"), "root", None)?;
@@ -183,7 +185,8 @@ impl Resource for ContainerResource {
 
         let Some(service) = &self.unit_of(found.form()).service else { return Ok(Vec::new()) };
         if !force && self.runs_in_earlier_form(&found, facts) {
-            return service.compare(facts, effects, false);
+            // Its files stay as they are.
+            return service.compare(facts, effects, force);
         }
 
         let unit_state = UnitState::read(facts, &UnitForm::Service.file_name(self.name()));
@@ -194,21 +197,26 @@ impl Resource for ContainerResource {
         let mut all_changes = found.keep_unnamed_volumes(self.name(), Some(spec));
         all_changes.extend(self.compare_files(&found, &mut facts, &mut effects, force)?);
 
-        let mut changes = service.compare(&facts, &effects, force)?;
-        if !all_changes.is_empty() || !found.runs_as(spec) {
-            changes.extend(service.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &changes)));
+        let mut service_changes = service.compare(&facts, &effects, force)?;
+        let needs_new_container = !all_changes.is_empty() || !found.runs_as(spec);
+        if needs_new_container {
+            // There is no restart if the service is started anyway.
+            let restart =
+                service.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &service_changes));
+            service_changes.extend(restart);
         }
         if !found.runs_as(spec)
-            && let Some(change) = changes.last_mut()
+            && let Some(change) = service_changes.last_mut()
         {
             change.diff.add("container", Some(&found.describe(spec)), Some("as declared"));
         }
-        for change in &mut changes {
+        for change in &mut service_changes {
             self.complete_start(change, spec, &found, is_new);
         }
-        all_changes.extend(found.set_aside(self.name()).into_iter().chain(changes));
+        // A container of this name that suil did not start is stopped and renamed right before the new one starts.
+        all_changes.extend(found.set_aside(self.name()).into_iter().chain(service_changes));
 
-        // The old container runs until the new image is on the node.
+        // The image is fetched first, so that the old container runs until it is on the node.
         if !all_changes.is_empty() && (!found.has_image() || spec.options.pull == PullPolicy::Always) {
             all_changes.insert(0, build_fetch(spec));
         }
@@ -272,6 +280,7 @@ impl TriggerRules for ContainerResource {
 impl ContainerResource {
     fn request(&self) -> FactRequest {
         let (digest, image) = self.spec.as_ref().map_or(("", ""), |spec| (&spec.digest, &spec.options.image));
+        // With `-`, the node finds the engine in the unit file.
         let engine = self.engine.map_or("-", Choice::word);
         FactRequest::typed::<ContainerState>(KIND.name, [self.name(), engine, digest, image])
     }
@@ -285,7 +294,7 @@ impl ContainerResource {
         force: bool,
     ) -> Result<Vec<ResourceChange>, Problem> {
         let label_changes = self.secret_labels.compare(facts, effects, force)?;
-        // The operation creates the folder.
+        // `stage_on_node` below makes the operation create the folder of the secrets.
         effects.brought.insert(Effect::Path(path::parent_folder(self.secrets.name()).to_owned()));
 
         let form = found.form();
@@ -312,15 +321,17 @@ impl ContainerResource {
 
     /// Completes a change of the service if it starts the container.
     fn complete_start(&self, change: &mut ResourceChange, spec: &ContainerSpec, found: &ContainerState, is_new: bool) {
-        let Some(guard) = &mut change.service else { return };
-        // The service depends on the files that its own operations write.
-        guard.reacts_to.push(self.id());
-        guard.is_new |= is_new;
+        let Some(service) = &mut change.service else { return };
+        // If the service fails, the changes of the container's own files are undone.
+        service.reacts_to.push(self.id());
+        service.is_new |= is_new;
 
+        // The node names each volume of the image that `volumes` does not cover, so that its data survives a restart.
         let call = ["container_name_volumes", spec.engine.word(), self.name(), &spec.options.image].into_iter();
         change.preparation += &(shell::join(call.chain(spec.list_volumes().map(|(_, path)| path))) + "\n");
         change.remarks.extend(found.describe_left_volumes(spec));
         if spec.engine == ContainerEngine::Docker {
+            // For systemd, the service runs as soon as Docker's client does, which is before the container runs.
             change.action.surround("", &format!("container_wait {}\n", self.name()));
         }
     }
@@ -359,14 +370,15 @@ impl ContainerResource {
         facts: &Facts,
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
+        let force = false;
         let mut all_changes = found.keep_unnamed_volumes(self.name(), None);
         let files = found.list_files();
         for form in &files {
-            all_changes.extend(self.unit_of(*form).removal.compare(facts, effects, false)?);
+            all_changes.extend(self.unit_of(*form).removal.compare(facts, effects, force)?);
         }
-        all_changes.extend(self.secrets.compare(facts, effects, false)?);
-        all_changes.extend(self.secret_labels.compare(facts, effects, false)?);
-        all_changes.extend(self.volume_options.compare(facts, effects, false)?);
+        all_changes.extend(self.secrets.compare(facts, effects, force)?);
+        all_changes.extend(self.secret_labels.compare(facts, effects, force)?);
+        all_changes.extend(self.volume_options.compare(facts, effects, force)?);
         if found.exists() {
             all_changes.push(ResourceChange {
                 verb: OperationVerb::Remove,

@@ -141,7 +141,8 @@ impl NamedValues {
         self.is_set().then(|| self.list_settings().map(|setting| setting + "\n").collect())
     }
 
-    /// Removes and returns the secrets among the values of `attribute`. A file cannot hold a value of several lines.
+    /// Removes and returns the secrets among the values of `attribute`. A secret of several lines stays, because the
+    /// file cannot hold it.
     pub fn take_secrets(&mut self, attribute: &str, secrets: &SecretParts) -> Vec<(String, String)> {
         let can_move = |(name, value): &mut (String, String)| {
             secrets.has_item(attribute, name) && !value.trim_end_matches('\n').contains(['\n', '\r'])
@@ -193,6 +194,7 @@ impl ValueForm {
 
     fn read_list(&self, given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> {
         let (ValueForm(form, expected), items) = (self, given.lines()?);
+        // Each item must also be valid in a unit file.
         items.iter().try_for_each(|item| format_unit_value(given.from, given.key, item).map(drop))?;
         match items.iter().find(|item| !form.is_match(item)) {
             Some(bad) => Err(given.problem(&format!("contains `{}`", bad.escape_debug())).expected(*expected)),

@@ -1,4 +1,5 @@
-//! The declaration of a container, and the text of the unit file or quadlet that starts it.
+//! The declaration of a container, and the text of the file that starts it: a systemd unit, or a *quadlet*, from which Podman
+//! generates the unit.
 
 use super::container_attributes::{ContainerEngine, ContainerOptions, NamedValues, PullPolicy};
 use super::unit_text::{escape_command_text, quote_command_word, quote_path};
@@ -54,8 +55,8 @@ struct RunOption {
 /// The default folder of Podman's named volumes.
 const PODMAN_VOLUMES: &str = "/var/lib/containers/storage/volumes";
 
-/// The files beside the unit: `env` has the secret variables, `labels` the secret labels, and `volumes` the options that
-/// `container_name_volumes` has made for the volumes of the image.
+/// The path of a file that the unit reads. The ending `env` has the secret variables, and `labels` the secret labels. The node
+/// writes `volumes` itself: it sets `SUIL_VOLUMES` to the options that name the volumes of the image.
 pub fn find_companion_path(container: &str, ending: &str) -> String {
     format!("/etc/containers/env/{container}.{ending}")
 }
@@ -75,6 +76,7 @@ impl ContainerSpec {
         let mut spec = self.clone();
         spec.options.secrets.0.extend(spec.options.environment.take_secrets("environment", secrets));
         spec.secret_labels = NamedValues(spec.options.labels.take_secrets("labels", secrets));
+        // In this order, the names of the volumes are no part of the digest.
         spec.update_digest();
         spec.names_image_volumes = true;
         spec
@@ -83,8 +85,11 @@ impl ContainerSpec {
     /// Hashes the text of the unit without its `RequiresMountsFor` lines, so that the digest is the same in all versions of
     /// suil.
     fn update_digest(&mut self) {
+        // The text has the digest as a label, unless it is empty.
         self.digest.clear();
-        self.digest = digest::sha256(self.format_sections(UnitForm::Service, "").as_bytes()).chars().take(16).collect();
+        let no_mounts = "";
+        self.digest =
+            digest::sha256(self.format_sections(UnitForm::Service, no_mounts).as_bytes()).chars().take(16).collect();
     }
 
     /// The attribute that has a secret in the unit itself.
@@ -159,7 +164,7 @@ impl ContainerSpec {
             let quote = if ["Environment", "Label"].contains(&quadlet_key) { quote_word } else { escape_command_text };
             values.iter().for_each(|value| add(quadlet_key, quote(value)));
         }
-        let options = self.list_quoted_options();
+        let options = self.list_further_options();
         if !options.is_empty() {
             add("PodmanArgs", options.join(" "));
         }
@@ -169,7 +174,7 @@ impl ContainerSpec {
         out
     }
 
-    /// The monitor of the container is the main process of the service, so the service ends with the container.
+    /// Podman's monitor process, conmon, is the main process of the service, so the service ends with the container.
     fn format_podman_service(&self) -> String {
         let lifecycle = "--replace --rm --detach --cgroups=no-conmon --sdnotify=conmon";
         let mut words = vec!["--cidfile=%t/%N.cid".to_owned(), lifecycle.to_owned()];
@@ -193,7 +198,7 @@ impl ContainerSpec {
         );
         let (first, others) = self.options.networks.split_at(self.options.networks.len().min(1));
         let words = self.list_arguments(first);
-        let join = |network: &String| {
+        let format_connection = |network: &String| {
             format!("ExecStartPre=-/usr/bin/docker network connect {} {name}\n", quote_word(network))
         };
         format!(
@@ -201,7 +206,7 @@ impl ContainerSpec {
              ExecStop=/usr/bin/docker stop {name}\n",
             quote_word(&create_unless_current),
             continue_lines(&words),
-            others.iter().map(join).collect::<String>()
+            others.iter().map(format_connection).collect::<String>()
         )
     }
 
@@ -213,7 +218,7 @@ impl ContainerSpec {
         }
 
         let last_words = [&self.options.image].into_iter().chain(&self.options.command).map(|word| quote_word(word));
-        words.iter().map(|word| quote_word(word)).chain(self.list_quoted_options()).chain(last_words).collect()
+        words.iter().map(|word| quote_word(word)).chain(self.list_further_options()).chain(last_words).collect()
     }
 
     /// The options that have both a flag and a key in a quadlet.
@@ -233,11 +238,11 @@ impl ContainerSpec {
         ]
     }
 
-    /// The options for which a quadlet has no key.
-    fn list_quoted_options(&self) -> Vec<String> {
+    /// The options for which a quadlet has no key, quoted for the unit.
+    fn list_further_options(&self) -> Vec<String> {
         let user = self.options.user.iter().map(|user| format!("--user={user}"));
         let memory = self.options.memory.iter().map(|memory| format!("--memory={memory}"));
-        // suil has fetched the image. Without this, a start would look for a missing one.
+        // Without this option, the engine would pull a missing image when the service starts.
         let pull = (self.options.pull == PullPolicy::Never).then(|| "--pull=never".to_owned());
         let labels =
             self.secret_labels.is_set().then(|| format!("--label-file={}", find_companion_path(&self.name, "labels")));

@@ -11,7 +11,8 @@ pub(super) struct ContainerState {
     #[field(flatten)]
     tool: EngineAnswer,
     pub engine: ContainerEngine,
-    /// The form in which systemd starts the containers of Podman there.
+    /// How systemd starts the containers of Podman there: by a unit file, or by a *quadlet*, from which Podman
+    /// generates the unit.
     form: UnitForm,
     /// The forms in which suil has written a unit for this container, separated by spaces.
     files: String,
@@ -22,7 +23,8 @@ pub(super) struct ContainerState {
 
 #[derive(Fields)]
 enum EngineAnswer {
-    /// `volumes` has the name of each volume, and then its path in the container.
+    /// `digest` is the label by which suil recognises the declaration of its container, and `image` is true if the node has the
+    /// wanted image. `volumes` has the name of each volume, and then its path in the container.
     #[field(tool = "yes")]
     Installed { digest: String, image: bool, volumes: Option<Vec<String>> },
     #[field(tool = "no")]
@@ -102,9 +104,8 @@ impl ContainerState {
 
     /// Refuses a container that suil must not begin to manage.
     pub fn check_takeover(&self, container: &dyn Resource, spec: &ContainerSpec) -> Result<(), Problem> {
-        if self.files.is_empty()
-            && let Some(service) = self.packaged_service.as_deref().and_then(non_empty)
-        {
+        let has_no_unit_yet = self.files.is_empty();
+        if has_no_unit_yet && let Some(service) = self.packaged_service.as_deref().and_then(non_empty) {
             let problem = container.problem(&format!("its service would take the place of {service}"));
             return Err(problem.help("give the container another name, or stop and disable that service first"));
         }
@@ -115,7 +116,7 @@ impl ContainerState {
         let lost = self.list_unnamed_volumes().find(|(_, path)| spec.find_volume_at(path).is_none());
         let Some((volume, path)) = lost else { return Ok(()) };
 
-        // Podman removes such a volume with the last container, also with one that names it. So the help is to copy it.
+        // The help does not suggest mounting the old volume, because Podman would remove it with the last container that uses it.
         let engine = self.engine.word();
         Err(container
             .problem(&format!("it would start without the data that the present one has in {path}"))
@@ -133,8 +134,10 @@ impl ContainerState {
     pub fn keep_unnamed_volumes(&self, container: &str, spec: Option<&ContainerSpec>) -> Vec<ResourceChange> {
         let mut changes = Vec::new();
         for (volume, path) in self.list_unnamed_volumes().filter(|_| !self.is_foreign()) {
-            let declared = spec.and_then(|spec| spec.find_volume_at(path)).filter(|source| !source.starts_with('/'));
-            let name = declared.map_or_else(|| name_image_volume(container, path), str::to_owned);
+            // A source with a slash is a folder, not a volume.
+            let declared_volume =
+                spec.and_then(|spec| spec.find_volume_at(path)).filter(|source| !source.starts_with('/'));
+            let name = declared_volume.map_or_else(|| name_image_volume(container, path), str::to_owned);
 
             changes.push(ResourceChange {
                 title: format!("move the data in {path} of the container {container} into the volume {name}"),
@@ -170,7 +173,8 @@ impl ContainerState {
     }
 }
 
-/// `container_name_volumes` builds the same name on the node.
+/// The name that suil gives to a volume which the image declares. The shell function `container_name_volumes` builds
+/// the same name.
 fn name_image_volume(container: &str, path: &str) -> String {
     format!("suil-{container}{}", path.trim_end_matches('/').replace('/', "_"))
 }

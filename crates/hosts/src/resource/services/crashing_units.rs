@@ -6,7 +6,7 @@
 use super::service::{KIND, UnitState};
 use crate::resource::shared::{FactRequest, Facts};
 
-/// For a node that is read again while it waits for its turn: gives each unit its state from the time of the plan.
+/// For a node that is read again while it waits for other nodes: gives each unit its state from the time of the plan.
 pub fn keep_unit_states(facts_at_plan: &Facts, fresh_facts: &mut Facts) {
     for (request, answer) in facts_at_plan.iter().filter(|(request, _)| request.kind == KIND.name) {
         fresh_facts.insert(request.clone(), answer.clone());
@@ -18,13 +18,13 @@ pub fn keep_unit_states(facts_at_plan: &Facts, fresh_facts: &mut Facts) {
 pub fn overlook_crashes(facts_at_plan: &Facts, fresh_facts: &mut Facts, will_restart: impl Fn(&str) -> bool) {
     for (request, answer) in facts_at_plan.iter().filter(|(request, _)| request.kind == KIND.name) {
         let Some(unit) = request.args.first() else { continue };
-        let (Ok(then), Ok(now)) = (UnitState::read(facts_at_plan, unit), UnitState::read(fresh_facts, unit)) else {
+        let (Ok(at_plan), Ok(now)) = (UnitState::read(facts_at_plan, unit), UnitState::read(fresh_facts, unit)) else {
             continue;
         };
 
         let will_run = will_restart(unit) || now.is_up() || now.active == "activating";
-        let has_crashed = then.is_crashing() || now.is_crashing();
-        if has_crashed && will_run && then.has_same_setup(&now) {
+        let has_crashed = at_plan.is_crashing() || now.is_crashing();
+        if has_crashed && will_run && at_plan.has_same_setup(&now) {
             fresh_facts.insert(request.clone(), answer.clone());
         }
     }

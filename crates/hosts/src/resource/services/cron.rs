@@ -40,8 +40,9 @@ struct CronDaemonFact {
 #[derive(Debug)]
 struct CronResource {
     file: FileResource,
-    /// Has the command and its variables if they do not fit in the crontab, and is absent otherwise.
+    /// Has the command and its variables if they contain a secret or do not fit in the crontab, and is absent otherwise.
     script: PrivateFile,
+    /// Finds the same jobs as Ansible has written them, so that they do not run twice.
     wanted_jobs: WantedJobs,
     /// The users of the jobs, except root.
     users: Vec<String>,
@@ -60,12 +61,14 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let present = attributes.ensure.is_present();
     let ansible_place = AnsiblePlace::read(from, &attributes)?;
 
+    // A whole file in `content` has no single job. `job` differs from `declared_job` once its command is moved to a script.
     let declared_job = if present && from.content.is_none() { Some(CronJob::read(from, &attributes)?) } else { None };
     let mut job = declared_job.clone();
-    // Ansible must find its own line again, so that line stays as it is.
-    let script = if ansible_place.is_some() { None } else { job.as_mut().and_then(|job| job.move_to_script(from)) };
+    // With `ansible_name`, Ansible must find its own line again, so that line stays as it is.
+    let script_text =
+        if ansible_place.is_some() { None } else { job.as_mut().and_then(|job| job.move_to_script(from)) };
     let script_owner = job.as_ref().map_or("root", |job| &job.user);
-    let script = PrivateFile::build(from, &find_script_path(from.name), script_owner, script)?;
+    let script = PrivateFile::build(from, &find_script_path(from.name), script_owner, script_text)?;
 
     let content = match (&from.content, &job) {
         (_, Some(job)) => Some(FileContent::Bytes(job.format_crontab().into_bytes().into())),
@@ -87,13 +90,14 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let declared_crontab = match (&declared_job, &content) {
         (Some(job), _) => job.format_crontab(),
         (_, Some(FileContent::Bytes(bytes))) => String::from_utf8_lossy(bytes).into_owned(),
-        // The text is not known here. The placeholder matches no job.
+        // The content is not in memory, so its text is not known here. `?` matches no job.
         (_, Some(_)) => "?".to_owned(),
         (_, None) => String::new(),
     };
 
     // cron reads its files as root, and ignores those that others can write.
-    let access = DesiredAccess::root(from.secrets.choose_file_mode(false));
+    let has_group = false;
+    let access = DesiredAccess::root(from.secrets.choose_file_mode(has_group));
     let file = FileResource {
         sha256: content.as_ref().map(FileContent::sha256),
         content,
@@ -112,7 +116,8 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(CronResource { file, script, wanted_jobs, users, crontab_job }))
 }
 
-/// Ignores Ansible's name and file in `entry`, so that adding or removing `ansible_name` does not make it another job.
+/// `entry` is the name under which the node lists the job: `NAME`, or `NAME of USER_OR_FILE: ANSIBLE_NAME`. Only `NAME`
+/// counts, so that adding or removing `ansible_name` does not make it another job.
 fn find_footprint(entry: &str) -> Footprint {
     let name = AnsiblePlace::parse_entry(entry).map_or(entry, |(name, _)| name);
     let mut footprint = Footprint::of_path(&format!("/etc/cron.d/{name}"));
@@ -194,6 +199,7 @@ impl Resource for CronResource {
             Some(Ok(job)) => compare_crontab_job(self, Some(job), facts)?,
             None => compare_crontab_job(self, None, facts)?,
         };
+        // A *twin* is the same job as Ansible has written it.
         let changes = self.wanted_jobs.replace_twins(facts, changes);
         Ok(self.script.order_changes(self.script.compare(facts, effects, force)?, changes))
     }

@@ -33,7 +33,7 @@ pub(super) struct CronAttributes {
     pub ansible_file: Option<String>,
 }
 
-/// A whole file names its own users.
+/// A whole file names its own users, so `user` is then unused and not checked.
 fn read_user(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     if given.from.content.is_some() { given.text_or_number() } else { given.account() }
 }
@@ -96,10 +96,11 @@ impl CronJob {
     pub fn move_to_script(&mut self, from: &ResourceAttributes<'_>) -> Option<String> {
         let is_moved = |variable: &mut CronVariable| {
             let name = variable.name.trim();
-            let is_of_shell = !name.contains(['.', '-']) && !name.starts_with(|c: char| c.is_ascii_digit());
-            // Debian's cron drops the spaces at the end of a value, even within quotes.
+            let is_valid_in_shell = !name.contains(['.', '-']) && !name.starts_with(|c: char| c.is_ascii_digit());
+            // Debian's cron drops the spaces at the end of a value, even within quotes. In `NAME = value`, they are not
+            // meant anyway.
             let ends_in_space = variable.value.ends_with([' ', '\t']) && !variable.name.ends_with(' ');
-            (variable.is_secret || ends_in_space) && is_of_shell && !SETTINGS_OF_CRON.contains(&name)
+            (variable.is_secret || ends_in_space) && is_valid_in_shell && !SETTINGS_OF_CRON.contains(&name)
         };
         let moved = self.variables.extract_if(.., is_moved);
         let exports: String = moved.map(|variable| format_export(&variable.name, &variable.quoted) + "\n").collect();
@@ -140,7 +141,8 @@ impl CronVariable {
                 .expected("expected NAME=value"));
         };
 
-        let quoted = quote_variable(value, name.ends_with(' ')).ok_or_else(|| {
+        let has_spaced_sign = name.ends_with(' ');
+        let quoted = quote_variable(value, has_spaced_sign).ok_or_else(|| {
             from.problem(&format!("`{name}` in `environment` needs quotes, but has both kinds of quotes"))
                 .about_attribute("environment")
                 .expected("expected only one kind, since cron has no escapes")
@@ -157,7 +159,7 @@ pub(super) fn format_export(name: &str, quoted: &str) -> String {
     format!("export {}={}", name.trim(), shell::quote(value.unwrap_or(quoted)))
 }
 
-/// People write `date +\%F` for cron, which removes that backslash.
+/// People write `date +\%F` for cron, which removes that backslash. For a script, this function must do it.
 fn remove_percent_escapes(command: &str) -> String {
     command.split(r"\\").map(|part| part.replace(r"\%", "%")).collect::<Vec<_>>().join(r"\\")
 }
@@ -183,6 +185,7 @@ fn check_crontab_line(line: &str) -> Result<(), String> {
         Some(_) => return Err("expected a job, a comment or NAME=value".to_owned()),
     };
 
+    // The schedule, and then the user.
     let words = Vec::from_iter(job.split_whitespace().take(schedule_words + 1));
     check_schedule(&words.get(..schedule_words).unwrap_or(&words).join(" "))?;
 

@@ -35,6 +35,7 @@ pub fn check_schedule(schedule: &str) -> Result<(), String> {
 
 /// `*`, `5`, `1-5`, `0~30` or a name, each of them with or without `/2`.
 fn is_range(part: &str, least: u32, greatest: u32, words: &[&str]) -> bool {
+    // `words` are the names of the numbers from `least` on, such as `jan`.
     let (range, step) = part.split_once('/').unwrap_or((part, "1"));
     if !step.parse::<u32>().is_ok_and(|step| step > 0) {
         return false;
@@ -45,7 +46,7 @@ fn is_range(part: &str, least: u32, greatest: u32, words: &[&str]) -> bool {
         named.or(text.parse().ok()).filter(|number| (least..=greatest).contains(number))
     };
     match range.split_once(['-', '~']) {
-        // If an end is missing, cronie uses the limit of the field.
+        // In cronie, `~` picks a random number of the range. If an end is missing, it uses the limit of the field.
         Some((from, to)) if range.contains('~') => [from, to].iter().all(|end| end.is_empty() || number(end).is_some()),
         Some((from, to)) => number(from).zip(number(to)).is_some_and(|(from, to)| from <= to),
         None => range == "*" || number(range).is_some(),

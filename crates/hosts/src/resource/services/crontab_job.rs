@@ -22,7 +22,7 @@ impl CrontabJob {
     /// Translates a job of `/etc/cron.d`.
     ///
     /// # Errors
-    /// The cron of BusyBox cannot run it. The text says why.
+    /// The cron of BusyBox cannot run it. The text continues "the node has the cron of BusyBox, and".
     pub fn new(schedule: &str, user: &str, command: &str, environment: &[String]) -> Result<CrontabJob, String> {
         let mut settings = String::new();
         for setting in environment {
@@ -62,7 +62,7 @@ fn translate_schedule(schedule: &str) -> Result<String, String> {
     Ok(fields.join(" "))
 }
 
-/// For BusyBox, Sunday is only 0.
+/// For BusyBox, Sunday is only 0, and not 7 as well. So `5-7` becomes `5-6,0`.
 fn translate_sunday(part: &str) -> Result<String, String> {
     match part.split_once("-7") {
         _ if part == "7" => Ok("0".to_owned()),

@@ -42,8 +42,8 @@ impl DormantUnit {
 
 #[derive(Debug)]
 enum Switch {
-    /// The package to record for the unit. `None` if the unit starts by itself along with another unit, and needs no
-    /// record.
+    /// The package for the node's [`DormantUnit`] entry. `None` if the unit starts by itself along with another unit,
+    /// and needs no record.
     Off(Option<String>),
     On(DormantUnit),
 }
@@ -69,12 +69,12 @@ impl DormantService {
     /// Returns `None` if there is no such unit to turn on or off.
     fn to_service(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
         let found = UnitState::read(facts, &self.unit).ok().filter(UnitState::is_loaded)?;
-        let (is_on, changes_link) = match &self.switch {
+        let (is_on, sets_enabled) = match &self.switch {
             Switch::Off(_) => (false, found.has_boot_link()),
             Switch::On(dormant) => (true, dormant.was_enabled),
         };
 
-        let states = ServiceStates { running: Some(is_on), enabled: changes_link.then_some(is_on), masked: None };
+        let states = ServiceStates { running: Some(is_on), enabled: sets_enabled.then_some(is_on), masked: None };
         states.build_service(self.name(), None).ok()
     }
 }
@@ -106,6 +106,7 @@ impl Resource for DormantService {
         let mut changes = service.compare(facts, effects, force)?;
         let Some(change) = changes.last_mut() else { return Ok(changes) };
 
+        // The node must not list the service as created or enabled by suil. It only gets or loses the dormant entry.
         change.creates = false;
         change.made_parts.clear();
         match &self.switch {

@@ -34,7 +34,7 @@ impl PrivateFile {
         self.0.simulate(facts);
     }
 
-    /// The changes create the folder of the file. No package brings the file, and systemd need not reload for it.
+    /// Returns the changes of the file, which also create its folder.
     pub fn compare(
         &self,
         facts: &Facts,
@@ -42,15 +42,19 @@ impl PrivateFile {
         force: bool,
     ) -> Result<Vec<ResourceChange>, Problem> {
         if !self.0.is_wanted() {
-            return self.0.compare(facts, &PlannedEffects::default(), false);
+            // No package brings this file, so the earlier operations do not matter. A removal is never forced.
+            let force = false;
+            return self.0.compare(facts, &PlannedEffects::default(), force);
         }
 
         let mut effects = effects.clone();
+        // `stage_on_node` below makes the operation create the folder.
         effects.brought.insert(Effect::Path(path::parent_folder(self.0.name()).to_owned()));
 
         let mut changes = self.0.compare(facts, &effects, force)?;
         for change in &mut changes {
             stage_on_node(&mut change.action);
+            // If later resources saw the path, one of them might reload systemd for it.
             change.brings.clear();
         }
         Ok(changes)

@@ -32,6 +32,7 @@ pub const KIND: ResourceKind = ResourceKind {
     undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         creation: Creation::Stated,
+        // To remove a service means to stop and disable it.
         build: |id| ServiceStates::from_switch(false).build_service(id.name(), None),
         ..RemovalRule::by_ensure(RemovalTurn::Services, RemovalGuard::Login(|name, _| is_access_unit(name)))
     }),
@@ -91,6 +92,7 @@ pub fn start_bare_service(bare: &dyn Resource) -> BuiltResource {
     Ok(Arc::new(ServiceResource { is_bare: true, ..service }))
 }
 
+/// What a bare declaration means: running and enabled.
 pub fn build_bare_attributes() -> PlainValue {
     ServiceStates::from_switch(true).to_wanted()
 }
@@ -195,8 +197,10 @@ impl Resource for ServiceResource {
         self.states().is_on()
     }
 
-    fn explain_drift(&self, rest: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
-        let (name, is_started_again) = (self.name(), is_done && rest.action.has_service_step(&[ServiceStep::Stop]));
+    fn explain_drift(&self, remaining: &ResourceChange, node: &str, is_done: bool) -> Option<DriftAdvice> {
+        let name = self.name();
+        // The run has stopped the service, and yet it needs to be stopped again.
+        let is_started_again = is_done && remaining.action.has_service_step(&[ServiceStep::Stop]);
         let help = format!(
             "`suil run --node {node} -- systemctl show -p TriggeredBy {name}` shows the socket or timer that starts it again: stop that as well"
         );
@@ -234,6 +238,7 @@ impl Resource for ServiceResource {
                 .help("set `running = False` and `enabled = False` instead"));
         }
 
+        // A unit that an earlier operation installs again or rewrites is planned like a missing one.
         let returns_with_package = found.is_masked_by_package() && self.is_wanted() && effects.any_package();
         let is_repaired = found.is_broken() && effects.has(&Effect::Unit(self.unit.clone()));
         if found.is_missing() || returns_with_package || is_repaired {
@@ -250,9 +255,9 @@ impl Resource for ServiceResource {
         }
 
         let mut changes = Vec::new();
-        if found.need_reload || self.changes_unit_file(effects) {
+        if found.need_reload || self.needs_daemon_reload(effects) {
             let title = "reload systemd's unit files for";
-            changes.push(self.change(&[ServiceStep::ReloadUnits], OperationVerb::Run, title));
+            changes.push(self.build_change(&[ServiceStep::ReloadUnits], OperationVerb::Run, title));
         }
 
         let steps = ServiceSteps::plan(states, &found, self.start_step());
@@ -264,8 +269,9 @@ impl Resource for ServiceResource {
         // nor enabled.
         let creates = steps.turns_on && !found.is_up() && !found.can_be_disabled();
         let mut change = ResourceChange { creates, ..self.change_states(steps, OperationVerb::Change) };
-        self.note_boot_link(&mut change);
+        self.remember_enabling(&mut change);
 
+        // The node remembers a revival (see `REVIVAL_ENTRY`), unless suil already manages the service.
         let starts_service = change.service.is_some();
         let is_revived = !creates && !found.is_up() && starts_service;
         if is_revived && !NodeMemory::read(facts).managed.contains(&self.id()) {
@@ -300,10 +306,12 @@ impl TriggerRules for ServiceResource {
         // The change may be the repair of a service that has failed.
         let has_failed = found.active == "failed";
         let must_run = self.states().running == Some(true) || (has_failed && !found.is_oneshot());
-        if self.states().running == Some(false) || !(found.is_up() || must_run) {
+        let stays_stopped = self.states().running == Some(false) || (!found.is_up() && !must_run);
+        if stays_stopped {
             return None;
         }
 
+        // A failed service cannot be reloaded.
         let what = if has_failed { TriggerAction::Restart } else { what };
         Some(self.react(what, must_run))
     }
@@ -315,14 +323,17 @@ impl TriggerRules for ServiceResource {
         own_changes: &[ResourceChange],
     ) -> Option<ResourceChange> {
         let is_new = UnitState::read(facts, &self.unit).is_ok_and(|found| found.is_missing());
-        // A plain start comes from a declaration in another module, which knows nothing of these triggers.
+        // `StartAnew` replaces a process that the package has started, so it needs no further reaction. A plain `Start` does: it
+        // comes from a declaration in another module, which knows nothing of these triggers.
         let starts_anew = own_changes.iter().any(|change| change.action.has_service_step(&[ServiceStep::StartAnew]));
-        if !is_new || starts_anew || self.states().running == Some(false) || self.states().masked == Some(true) {
+        let must_not_run = self.states().running == Some(false) || self.states().masked == Some(true);
+        if !is_new || starts_anew || must_not_run {
             return None;
         }
 
         let runs = format!("systemctl is-active -q -- {}", shell::quote(&self.unit));
-        let change = self.react(what, false);
+        let must_run = false;
+        let change = self.react(what, must_run);
         Some(ResourceChange {
             title: format!("{} if its package has started it", change.title),
             guard: Some(CommandGuard::only_if(&runs, "it does not run")),
@@ -340,8 +351,10 @@ impl TriggerRules for ServiceResource {
         for ResourceTrigger { on, action } in self.triggers() {
             // The time of a folder changes with each file in it, also with the data of a program.
             let is_folder = FOLDER_KINDS.contains(&on.kind()) && !on.name().ends_with("/*");
+            // A restart outweighs a reload.
+            let outweighs_pending = pending.as_ref().is_none_or(|(other, _)| action > *other);
             if !is_folder
-                && pending.as_ref().is_none_or(|(other, _)| action > *other)
+                && outweighs_pending
                 && let Some(path) = on.only_path()
                 && found.has_missed(action, &path, facts)
             {
@@ -439,7 +452,7 @@ impl ServiceResource {
             ..self.change_states(steps, OperationVerb::Create)
         };
         if is_started_by_suil {
-            self.note_boot_link(&mut change);
+            self.remember_enabling(&mut change);
         }
         Ok(vec![change])
     }
@@ -450,7 +463,7 @@ impl ServiceResource {
     }
 
     /// Makes the node remember that suil has enabled the unit, or forget it.
-    fn note_boot_link(&self, change: &mut ResourceChange) {
+    fn remember_enabling(&self, change: &mut ResourceChange) {
         let entry = ResourceId::new(BOOT_ENTRY, &self.unit);
         if change.action.has_service_step(&[ServiceStep::Enable]) {
             change.made_parts.push(entry);
@@ -469,6 +482,7 @@ impl ServiceResource {
         let mut texts = effects.settled.iter().flat_map(|resource| resource.texts());
         let has_install = match texts.find(|(written, _)| *written == path) {
             Some((_, text)) => text.contains("[Install]"),
+            // systemd reports these states for units that cannot be enabled by themselves.
             None => !["static", "generated", "indirect"].contains(&found.enabled.as_str()),
         };
         ServiceStates { enabled: if has_install { self.states().enabled } else { None }, ..self.states() }
@@ -482,8 +496,9 @@ impl ServiceResource {
             || find_template(&self.unit).is_some_and(|template| effects.has(&Effect::Unit(template)))
     }
 
-    /// True if this plan writes a file of the unit, which systemd must read again.
-    fn changes_unit_file(&self, effects: &PlannedEffects) -> bool {
+    /// True if a resource such as a `file` writes the unit or a drop-in, so that systemd must read it again. A `unit` does not
+    /// count, because it reloads systemd itself.
+    fn needs_daemon_reload(&self, effects: &PlannedEffects) -> bool {
         let drop_ins = format!("/{}.d/", self.unit);
         let unit_file = format!("/{}", self.unit);
         let is_of_unit = |path: &str| path.contains(&drop_ins) || path.ends_with(&unit_file);
@@ -499,16 +514,16 @@ impl ServiceResource {
             (_, true) => (ServiceStep::Restart, "restart"),
             (_, false) => (ServiceStep::TryRestart, "restart"),
         };
-        self.change(&[step], OperationVerb::Run, title)
+        self.build_change(&[step], OperationVerb::Run, title)
     }
 
     fn change_states(&self, steps: ServiceSteps, verb: OperationVerb) -> ResourceChange {
-        let change = self.change(&steps.list, verb, &steps.title());
+        let change = self.build_change(&steps.list, verb, &steps.title());
         ResourceChange { diff: steps.diff, ..change }
     }
 
     /// Builds the change that runs `steps`. The name of the service is appended to `title`.
-    fn change(&self, steps: &[ServiceStep], verb: OperationVerb, title: &str) -> ResourceChange {
+    fn build_change(&self, steps: &[ServiceStep], verb: OperationVerb, title: &str) -> ResourceChange {
         let only_reads_units = steps == [ServiceStep::ReloadUnits];
         ResourceChange {
             verb,
@@ -521,7 +536,7 @@ impl ServiceResource {
             service: steps.iter().any(|step| step.loads_files()).then(|| ServiceGuard {
                 unit: self.unit.clone(),
                 checks: self.attributes.check.iter().cloned().collect(),
-                reacts_to: self.proven_resources(),
+                reacts_to: self.list_undone_on_failure(),
                 watch_time: self.attributes.watch_time,
                 ready: self.attributes.ready.clone(),
                 is_new: verb == OperationVerb::Create,
@@ -531,8 +546,8 @@ impl ServiceResource {
         }
     }
 
-    /// The resources that a successful start shows to be correct: the triggers of the service, and its own unit file.
-    fn proven_resources(&self) -> Vec<ResourceId> {
+    /// The resources whose changes are undone if the service fails: its triggers, and its own unit file.
+    fn list_undone_on_failure(&self) -> Vec<ResourceId> {
         let mut ids: Vec<ResourceId> = self.triggers().into_iter().map(|trigger| trigger.on).collect();
         let units = std::iter::once(self.unit.clone()).chain(find_template(&self.unit));
         add_missing(&mut ids, units.map(|unit| ResourceId::new(unit::KIND.name, &unit)));

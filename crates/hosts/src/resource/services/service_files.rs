@@ -8,7 +8,8 @@ use suil_base::core::shell;
 /// Folders in which many packages each keep a file with their own settings. In other shared folders, such as
 /// /etc/logrotate.d, the file of a package is for another program.
 const SHARED_FOLDERS: [&str; 3] = ["/etc", "/etc/default", "/etc/sysconfig"];
-/// One package has all the services that read this folder, and each reads the file of its own name.
+/// All services that read this folder come from one package, so their names must decide: `systemd-journald` reads
+/// `journald.conf`.
 const SYSTEMD_FOLDER: &str = "/etc/systemd";
 /// These units notice new files by themselves, and need no restart.
 const WATCHING_UNITS: [&str; 3] = ["cron.service", "crond.service", "cronie.service"];
@@ -17,6 +18,7 @@ const WATCHING_UNITS: [&str; 3] = ["cron.service", "crond.service", "cronie.serv
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ChangedPath {
     pub path: String,
+    /// True for such a folder.
     pub is_tree: bool,
     /// The first word of each line that comes or goes, as far as the plan shows the text.
     pub settings: BTreeSet<String>,
@@ -35,7 +37,8 @@ pub fn list_changed_settings(text: &TextDiff) -> BTreeSet<String> {
     names.map(str::to_lowercase).collect()
 }
 
-/// The answer of `describe_services` in `collector/services/own-files.sh`.
+/// The answer of `describe_services` in `collector/services/own-files.sh`. It names *source* packages, because one program is
+/// often split into several packages, such as `nginx` and `nginx-common`.
 #[derive(Default, Debug)]
 pub struct ServiceFiles {
     units: Vec<UnitFiles>,
@@ -87,6 +90,7 @@ impl ServiceFiles {
                 }
                 Some((property, value)) if !value.is_empty() => unit.add_property(property, value),
                 Some(_) => {}
+                // An empty line ends the properties of a unit.
                 None => files.units.push(std::mem::take(&mut unit)),
             }
         }
@@ -109,7 +113,7 @@ impl ServiceFiles {
         self.start_settings.get(unit).is_some_and(|names| names.contains("*") || !names.is_disjoint(&changed.settings))
     }
 
-    /// True if the unit itself names the path.
+    /// True if the unit itself names the path, as its program, an argument or a setting. Its package does not count.
     pub fn is_named_by_unit(&self, unit: &str, changed: &ChangedPath) -> bool {
         self.find_unit(unit).is_some_and(|files| files.starts_from(changed) || files.names_setting(&changed.path))
     }
@@ -124,6 +128,7 @@ impl ServiceFiles {
             return name.is_some_and(|name| path.starts_with(&format!("{SYSTEMD_FOLDER}/{name}.conf")));
         }
 
+        // The package systemd has many services and many files, which says nothing about who reads which.
         if unit.starts_with("systemd-") {
             return false;
         }
@@ -156,12 +161,14 @@ impl UnitFiles {
             "Id" | "Names" => self.names.extend(value.split(' ').map(str::to_owned)),
             "CanReload" => self.can_reload = value == "yes",
             "FragmentPath" | "SourcePath" => self.unit_files.push(value.to_owned()),
+            // The value is `PATH (ignore_errors=yes)`.
             "EnvironmentFiles" => self.environment_files.extend(value.split(" (").next().map(str::to_owned)),
             "WorkingDirectory" => self.working_directory = Some(value.trim_start_matches('!').to_owned()),
             "ConfigurationDirectory" => {
                 self.configuration_folders.extend(value.split(' ').map(|name| format!("/etc/{name}")));
             }
             "ExecStart" => {
+                // The value is `{ path=… ; argv[]=COMMAND ; ignore_errors=no … }`.
                 let Some((_, rest)) = value.split_once("argv[]=") else { return };
                 let (command, _) = rest.rsplit_once(" ; ignore_errors=").unwrap_or((rest, ""));
                 let words = command.split([' ', '=', '"', '\'', ';']).filter(|word| !word.is_empty());

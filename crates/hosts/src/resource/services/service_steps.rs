@@ -14,7 +14,9 @@ pub struct ServiceSteps {
 }
 
 impl ServiceSteps {
-    /// `start` is the step that starts this service.
+    /// Plans the steps from `found` to `wanted`. `start` is the step that starts this service.
+    ///
+    /// Each call of `add` names the step, its word in the title, and then its line of the diff: the attribute, before and after.
     pub fn plan(wanted: ServiceStates, found: &UnitState, start: ServiceStep) -> ServiceSteps {
         let mut steps = ServiceSteps::default();
         let unmasks = wanted.masked == Some(false) && found.is_masked();
@@ -26,18 +28,20 @@ impl ServiceSteps {
         if enables && !found.is_enabled() {
             steps.add(ServiceStep::Enable, "enable", "enabled", found.enabled_word(), "yes");
         }
-        // A mask hides whether the unit is enabled.
+        // A masked unit does not show whether it is enabled, so it is disabled to be sure.
         if wanted.enabled == Some(false) && (found.can_be_disabled() || unmasks) {
             steps.add(ServiceStep::Disable, "disable", "enabled", found.enabled_word(), "no");
         }
 
         let running = if found.active == "failed" { "failed" } else { format_flag(found.is_up()) };
+        let is_in_restart_loop = found.restarts.is_some() && !["failed", "inactive"].contains(&found.active.as_str());
         match wanted.running {
-            // systemd keeps restarting the unit. Its state changes all the time, so the plan ignores it, or the plan would
-            // be outdated before it is applied.
-            Some(true) if found.restarts.is_some() && !["failed", "inactive"].contains(&found.active.as_str()) => {
+            // The state of such a unit changes all the time. The diff has a fixed text instead, or the plan would be outdated
+            // before it is applied.
+            Some(true) if is_in_restart_loop => {
                 steps.add(ServiceStep::Restart, "restart", "running", "ends again and again", "yes");
             }
+            // A oneshot service that has done its work is not started again.
             Some(true) if !found.is_up() && !found.has_done_its_work(enables) => {
                 steps.add(start, "start", "running", running, "yes");
             }

@@ -35,9 +35,10 @@ struct TimerResource {
     parts: Vec<Arc<dyn Resource>>,
     /// Has the command if that contains a secret, and is absent otherwise.
     command_file: PrivateFile,
-    /// The default is root.
+    /// The user whose account must exist. `None` for the default, which is root, for a number, and if the timer is absent.
     user: Option<String>,
-    /// The file of the timer unit, without the reload of systemd. `None` if the timer is absent.
+    /// The timer unit as a plain `file`, which does not reload systemd as the `unit` in `parts` does. `None` if the
+    /// timer is absent.
     timer_file: Option<Arc<dyn Resource>>,
     schedule: ScheduleKind,
     /// For the plan: when the job first runs, if starting the timer may run it.
@@ -79,6 +80,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         vec![build_unit(from, &timer, None)?, build_unit(from, &service, None)?]
     };
 
+    // The service reads a secret command from the variable `SUIL_JOB`, which other users cannot see.
     let secret_command = attributes.command.filter(|_| present && from.secrets.has("command"));
     let variable =
         secret_command.map(|text| format!("SUIL_JOB=\"{}\"\n", text.replace('\\', "\\\\").replace('"', "\\\"")));
@@ -136,6 +138,7 @@ impl TimerResource {
         effects: &PlannedEffects,
     ) -> Result<Vec<ResourceChange>, Problem> {
         let has_repeated_run = usual.iter().any(replaces_repeated_first_run);
+        // The shell function that reloads systemd without running the job. The repeated first run only needs to be removed.
         let reschedule = match self.schedule {
             ScheduleKind::Calendar => usual.iter().any(changes_text).then_some("reschedule_timer"),
             _ if has_repeated_run => None,
@@ -145,11 +148,13 @@ impl TimerResource {
         let (Some(file), true) = (&self.timer_file, needs_care) else { return Ok(usual) };
 
         let timer = format!("{}.timer", self.name());
-        let mut changes = file.compare(facts, effects, false)?;
+        let force = false;
+        let mut changes = file.compare(facts, effects, force)?;
         for change in &mut changes {
+            // If the timer's `service` saw the path, it would reload systemd again.
             change.brings.clear();
 
-            // Any reload by an earlier operation would run the job.
+            // While the file has the repeated first run, any reload by an earlier operation would run the job.
             change.traits.goes_first = has_repeated_run;
             if let Some(function) = reschedule {
                 change.action.surround("", &(shell::join([function, &timer]) + "\n"));
@@ -191,7 +196,8 @@ impl Resource for TimerResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let timer_name = format!("{}.timer", self.name());
         let found = UnitState::read(facts, &timer_name).unwrap_or_default();
-        if found.is_openrc() && !self.texts().is_empty() {
+        let writes_units = || !self.texts().is_empty();
+        if found.is_openrc() && writes_units() {
             return Err(unit::build_openrc_problem(self, "a `cron` job"));
         }
         if let Some(user) = &self.user {
@@ -200,47 +206,49 @@ impl Resource for TimerResource {
 
         let command_changes = self.command_file.compare(facts, effects, force)?;
         let (mut facts, mut effects) = (facts.clone(), effects.clone());
-        let mut all: Vec<ResourceChange> = Vec::new();
-        let mut has_new_unit = false;
+        let mut all_changes: Vec<ResourceChange> = Vec::new();
+        let mut rewrites_active_timer = false;
         for part in &self.parts {
             let mut changes = part.compare(&facts, &effects, force)?;
             if part.id() == ResourceId::new("unit", &timer_name) && found.is_up() {
-                has_new_unit = changes.iter().any(changes_text);
+                rewrites_active_timer = changes.iter().any(changes_text);
                 changes = self.change_active_timer(changes, &facts, &effects)?;
             }
 
+            // This part has the state of the timer: running and enabled, or neither.
             if part.id() == ResourceId::new("service", &timer_name) {
                 let starts = |change: &&mut ResourceChange| change.action.has_service_step(ServiceStep::STARTS);
                 for start in changes.iter_mut().filter(starts) {
-                    // systemd would catch up on the times that have passed while the timer was off.
+                    // With its stamp of the last run, systemd would catch up on the times that have passed while the
+                    // timer was off.
                     start.preparation =
                         shell::join(["rm", "-f", &format!("/var/lib/systemd/timers/stamp-{timer_name}")]) + "\n";
                     start.remarks.extend(self.first_run.clone().map(|time| ("first run", time)));
                 }
 
                 match self.schedule {
+                    // The timer is started or stopped anyway.
                     _ if !changes.is_empty() => {}
                     // The restart shows that systemd accepts the new calendar.
-                    ScheduleKind::Calendar if has_new_unit => {
-                        all.extend(part.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &[])))
-                    }
-                    ScheduleKind::Interval if found.has_elapsed() && !all.iter().any(changes_times) => {
-                        all.push(build_rescheduling(&timer_name));
+                    ScheduleKind::Calendar if rewrites_active_timer => all_changes
+                        .extend(part.as_triggered().and_then(|unit| unit.fire(TriggerAction::Restart, &facts, &[]))),
+                    ScheduleKind::Interval if found.has_elapsed() && !all_changes.iter().any(changes_times) => {
+                        all_changes.push(build_rescheduling(&timer_name));
                     }
                     _ => {}
                 }
             }
 
             unit::assume_changes(&**part, &changes, &mut facts, &mut effects);
-            all.extend(changes);
+            all_changes.extend(changes);
         }
-        all = self.command_file.order_changes(command_changes, all);
+        all_changes = self.command_file.order_changes(command_changes, all_changes);
 
-        // The timer depends on the units that its own operations write.
-        for service in all.iter_mut().filter_map(|change| change.service.as_mut()) {
+        // If the timer fails to start, the changes of its own units are undone.
+        for service in all_changes.iter_mut().filter_map(|change| change.service.as_mut()) {
             service.reacts_to.push(self.id());
         }
-        Ok(all)
+        Ok(all_changes)
     }
 
     fn simulate(&self, facts: &mut Facts) {

@@ -36,8 +36,8 @@ pub struct TimerAttributes {
     pub enabled: bool,
 }
 
-/// Without a first run, `every` would never be due. A time that has passed since the boot is due once, when the timer starts.
-/// By default, systemd may delay each run by a minute.
+/// `every` counts from the last run, so it needs a first one. `OnBootSec=1s` has always passed, and so is due once,
+/// when the timer starts. Without `AccuracySec`, systemd may delay each run by a minute.
 const FIRST_RUN: &str = "OnBootSec=1s\nAccuracySec=1s";
 
 /// The file that has a secret command. systemd reads it as root, and does not mistake it for a unit.
@@ -55,7 +55,8 @@ impl TimerAttributes {
             text += &format!("User={}\n", format_unit_value(from, "user", user)?);
         }
 
-        // systemd has no pipes, so a shell gets the command unchanged. All users can read its arguments, but not its variables.
+        // `ExecStart` knows no pipes, so a shell runs the command. All users can read the shell's arguments, so a secret command
+        // comes in the variable `SUIL_JOB`, from a private file.
         let is_secret = from.secrets.has("command");
         if is_secret {
             text += &format!("EnvironmentFile={}\n", find_command_path(name).replace('%', "%%"));
@@ -87,7 +88,8 @@ impl TimerAttributes {
 
         match (&self.every, &self.on_boot) {
             (Some(_), None) => times += &format!("{FIRST_RUN}\n"),
-            // A persistent timer skips its run after the boot, and `every` would then have nothing to count from. That run catches up anyway.
+            // `persistent` is written only for a pure calendar. It would skip the run after the boot, from which `every` counts,
+            // and which catches up anyway.
             (None, None) if self.persistent => times += "Persistent=true\n",
             _ => {}
         }
@@ -112,6 +114,7 @@ const TIME_UNITS: &[&str] = &[
 /// never.
 fn is_time_span(text: &str) -> bool {
     let text = text.trim();
+    // The units are what remains between the numbers.
     let mut units = regex!(r"(^|\s)[0-9.]+|[0-9][0-9.]*").split(text).map(str::trim);
     let starts_with_number = text.starts_with(|c: char| c.is_ascii_digit() || c == '.');
     starts_with_number && units.all(|unit| unit.is_empty() || TIME_UNITS.contains(&unit))

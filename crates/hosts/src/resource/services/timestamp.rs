@@ -30,6 +30,7 @@ impl FactTimestamp {
             Some(date) => NaiveDateTime::parse_from_str(&format!("{date} {whole}"), FORMAT).ok()?.and_utc().timestamp(),
             None => whole.parse().ok()?,
         };
+        // Pads or cuts the fraction to nine digits.
         let nanos = format!("{fraction:0<9.9}").parse().ok()?;
         Some(FactTimestamp { seconds, nanos, digits: fraction.len().min(9) as u32 })
     }

@@ -41,7 +41,7 @@ struct UnitAttributes {
     _mode: ModeOfFile,
 }
 
-/// The unit's `file` reads `mode`, and reports a wrong one.
+/// Declares the attribute `mode` without reading it. The `file` resource inside the unit reads it, and reports a wrong one.
 struct ModeOfFile;
 
 impl Attributes for ModeOfFile {
@@ -101,9 +101,10 @@ struct UnitResource {
 fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let (unit, drop_in) = split_drop_in(from.name);
     let quadlet = find_quadlet_service(unit);
-    let system_name = quadlet.as_deref().unwrap_or(unit);
-    let named = ResourceAttributes::new("unit", system_name, from.values, from.place);
-    if service::read_unit_name(&named)? != system_name {
+    let systemd_name = quadlet.as_deref().unwrap_or(unit);
+    let named = ResourceAttributes::new("unit", systemd_name, from.values, from.place);
+    // `read_unit_name` checks the characters, and adds `.service` to a name without a suffix.
+    if service::read_unit_name(&named)? != systemd_name {
         return Err(from.problem("this unit has no suffix").expected("expected a name such as `app.service`"));
     }
     if drop_in.is_some_and(|file| !file.ends_with(".conf") || file.contains('/') || file.starts_with('.')) {
@@ -123,7 +124,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     let file = build_root_file(from, &path, from.content.clone(), from.values)?;
     Ok(Arc::new(UnitResource {
         file: if from.secrets.is_written() { keep_existing_mode(&file) } else { file },
-        unit: system_name.to_owned(),
+        unit: systemd_name.to_owned(),
         is_quadlet,
         folder: (is_quadlet || drop_in.is_some()).then(|| path::parent_folder(&path).to_owned()),
         present,
@@ -138,7 +139,8 @@ fn keep_existing_mode(file: &Arc<dyn Resource>) -> Arc<dyn Resource> {
     private.spare_existing_access().unwrap_or(private)
 }
 
-/// Builds the `file` that another kind of resource consists of, owned by root.
+/// Builds the `file` that another kind of resource consists of, owned by root. It takes `content`, `ensure`, `mode` and the other
+/// attributes of a unit from `values`.
 pub fn build_root_file(
     from: &ResourceAttributes<'_>,
     path: &str,
@@ -230,6 +232,7 @@ impl Resource for UnitResource {
             self.complete_change(change, &found, &effects);
         }
 
+        // The file is right, but systemd has not read it yet.
         if changes.is_empty() && found.need_reload {
             changes.push(build_reload(&self.unit));
         }
@@ -248,6 +251,7 @@ impl Resource for UnitResource {
 
         facts.simulate(&service::request_unit(&self.unit), |state: &mut UnitState| {
             state.need_reload = false;
+            // A drop-in does not decide whether its unit exists.
             if self.is_drop_in() {
                 return;
             }
@@ -289,6 +293,7 @@ impl UnitResource {
             change.undo.states.push(NodeState::Entry(folder.clone()));
         }
 
+        // systemd loads a unit that it has never seen by itself, which is much faster than a reload.
         let is_new_unit = change.verb == OperationVerb::Create && self.folder.is_none() && found.is_missing();
         let load = shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]) + "\n";
         change.action.surround("", if is_new_unit { &load } else { "systemctl daemon-reload\n" });

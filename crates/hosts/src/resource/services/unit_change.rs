@@ -66,6 +66,7 @@ pub fn needs_restart(change: &ResourceChange) -> bool {
         settings
     };
 
+    // Without both whole texts, a restart is assumed to be needed.
     let text = change.diff.text.as_ref().filter(|text| !text.is_excerpt);
     text.is_none_or(|text| list_settings_of_process(&text.before) != list_settings_of_process(&text.after))
 }
@@ -99,8 +100,8 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     }
     let (path, text) = (shell::quote(&file.path), text.clone());
 
-    // A new release of suil may reword the unit of a stock module. The file keeps its time, because a unit file that is newer
-    // than its process would cause a restart later.
+    // A new release of suil may reword the unit of one of its own (stock) modules, which should not restart the service. The file
+    // keeps its modification time, because a unit file that is newer than its process would cause a restart later.
     let rewrites_service = change.verb == OperationVerb::Change && unit.ends_with(".service");
     if is_of_stock_module && rewrites_service && !needs_restart(change) {
         change.traits.triggers_nothing = true;
@@ -111,6 +112,7 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     let known_units =
         facts.iter().filter(|(request, _)| request.kind == "service").flat_map(|(request, _)| &request.args);
     let is_of_file = |known: &&String| **known == unit || find_template(known).as_ref() == Some(&unit);
+    // The file may be a template, whose instances each have their own links. A new file has no links to move.
     if !text.before.is_empty() {
         known_units.filter(is_of_file).for_each(|unit| move_boot_links(change, unit, &text, facts));
     }
@@ -123,7 +125,8 @@ pub fn note_undeclared_service(change: &mut ResourceChange, is_declared: impl Fn
 
     let id = to_service_id(&unit);
     let is_running = UnitState::read(facts, &unit).is_ok_and(|state| state.is_up() && !state.runs_once());
-    if is_running && change.verb != OperationVerb::Remove && needs_restart(change) && !is_declared(&id) {
+    let keeps_old_unit = is_running && change.verb != OperationVerb::Remove && needs_restart(change);
+    if keeps_old_unit && !is_declared(&id) {
         change.remarks.push(("in force", format!("at the next start; with `{id}:` in the data, suil restarts it")));
     }
 }

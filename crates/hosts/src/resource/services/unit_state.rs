@@ -14,7 +14,9 @@ pub struct UnitState {
     /// `UnitFileState`, such as `enabled` or `static`.
     pub(super) enabled: String,
     pub need_reload: bool,
+    /// When it was last started.
     started_at: String,
+    /// When its state last changed, for example by a reload.
     changed_at: String,
     /// Its real name, if it was requested by an alias.
     unit: Option<String>,
@@ -24,18 +26,20 @@ pub struct UnitState {
     remains: Option<bool>,
     /// `SubState`, such as `running` or `auto-restart`.
     sub: Option<String>,
-    /// The units that start this one; `None` if the node was not asked.
+    /// The units that start this one. Empty if there are none, and `None` if the answer does not say.
     pulled_by: Option<String>,
     /// The enabled socket that starts sshd at the first login.
     pub(super) socket: Option<String>,
-    /// How often systemd has restarted it, if it still does.
+    /// How often systemd has restarted it. Only set while it keeps crashing.
     pub(super) restarts: Option<u64>,
-    /// `None` for systemd.
+    /// `openrc`, or `None` for systemd.
     manager: Option<String>,
+    /// `package` if its package has masked it.
     masked_by: Option<String>,
 }
 
-/// The fields that a complete answer has. Both forms are read as a [`UnitState`], because a unit may run on without its file.
+/// Checks that an answer is complete: that of a missing unit may have fewer fields. Both forms are then read as a [`UnitState`],
+/// because a unit may run on without its file.
 #[derive(Fields)]
 #[expect(clippy::large_enum_variant, reason = "it only checks an answer, and is never kept")]
 enum CompleteUnitAnswer {
@@ -87,8 +91,7 @@ impl UnitState {
         UnitState { load: "not-found".to_owned(), active: "inactive".to_owned(), ..UnitState::default() }
     }
 
-    /// A unit that a package will install. It may or may not be started and enabled by the package, so the worst case
-    /// is assumed.
+    /// A unit that a package will install. The package may or may not start and enable it, so the caller says what to assume.
     pub(super) fn after_install(runs: bool, enabled: bool) -> UnitState {
         UnitState {
             load: "loaded".to_owned(),
@@ -106,6 +109,7 @@ impl UnitState {
             self.active = "active".to_owned();
             self.sub = Some("running".to_owned());
             self.restarts = None;
+            // No file of the run must look newer than this start.
             self.started_at = END_OF_TIME.to_owned();
             self.changed_at = END_OF_TIME.to_owned();
         } else if states.running == Some(false) {
@@ -122,7 +126,8 @@ impl UnitState {
         self.enabled = enabled.to_owned();
     }
 
-    /// True if the file was written after the last start, or for a reload, after the last reload too.
+    /// True if the file at `path` was written after the last start. If `action` is a reload, it must be newer than the
+    /// last reload too.
     pub fn has_missed(&self, action: TriggerAction, path: &str, facts: &Facts) -> bool {
         let since = if action == TriggerAction::Reload { &self.changed_at } else { &self.started_at };
         FactTimestamp::parse(since).zip(read_mtime(facts, path)).is_some_and(|(since, written)| written.is_after(since))
@@ -168,7 +173,7 @@ impl UnitState {
         (&self.load, &self.enabled, self.need_reload) == (&other.load, &other.enabled, other.need_reload)
     }
 
-    /// A service that systemd restarts again and again is not up.
+    /// True if it runs or is starting. A service that waits for an automatic restart after a crash is not up.
     pub fn is_up(&self) -> bool {
         match self.active.as_str() {
             "active" | "reloading" | "refreshing" => true,
@@ -180,9 +185,9 @@ impl UnitState {
     /// True for a oneshot service that has run already. systemd remembers a run only for units that others need. Any other
     /// oneshot service is taken to have run, or it would run in every apply. `enables` is true if this plan enables it.
     pub(super) fn has_done_its_work(&self, enables: bool) -> bool {
-        let is_needed = self.enabled == "enabled" || (enables && !self.is_enabled());
+        let is_needed_by_others = self.enabled == "enabled" || (enables && !self.is_enabled());
         let has_run = FactTimestamp::parse(&self.changed_at).is_some();
-        self.is_oneshot() && self.active == "inactive" && (has_run || !is_needed)
+        self.is_oneshot() && self.active == "inactive" && (has_run || !is_needed_by_others)
     }
 
     /// True if it starts at boot: because it is enabled, or because another unit starts it.
@@ -194,16 +199,17 @@ impl UnitState {
         }
     }
 
+    /// True only if `systemctl enable` has linked it, unlike [`UnitState::is_enabled`].
     pub fn has_boot_link(&self) -> bool {
         self.enabled == "enabled"
     }
 
-    /// True if a restart would repeat a job.
+    /// True for any service with `Type=oneshot`, whose restart would repeat a job.
     pub fn runs_once(&self) -> bool {
         self.service_type.as_deref() == Some("oneshot")
     }
 
-    /// True if the service exits when its work is done, and is inactive afterwards.
+    /// Like [`UnitState::runs_once`], but without `RemainAfterExit`: the service is inactive after its work.
     pub(super) fn is_oneshot(&self) -> bool {
         self.runs_once() && self.remains != Some(true)
     }

@@ -16,8 +16,8 @@ pub fn contains_access_path(folder: &str) -> bool {
     is_access_path(folder) || FOLDERS.iter().any(|root| path::is_below(root, folder))
 }
 
-/// True for the rules that the service `nftables` loads, and for the drop-in of the module `firewall`. Without the rules it
-/// fails at the next boot, and without the drop-in its stop removes the tables of all software.
+/// True for the rules that the service `nftables` loads, and for the drop-in that suil's module `firewall` gives it. Without
+/// the rules, the service fails at the next boot. Without the drop-in, stopping it also removes the rules of other programs.
 pub fn is_firewall_file(path: &str) -> bool {
     ["/etc/nftables.conf", "/etc/sysconfig/nftables.conf", "/etc/systemd/system/nftables.service.d/suil.conf"]
         .contains(&path)
@@ -94,9 +94,9 @@ const UNIT_PREFIXES: &[&str] = &[
 
 /// A home folder, which sshd refuses if others can write to it, and the keys in it.
 fn is_home_path(path: &str) -> bool {
-    let home =
+    let is_home =
         path == "/root" || path == "/home" || path.strip_prefix("/home/").is_some_and(|rest| !rest.contains('/'));
-    home || path.ends_with("/.ssh") || path.ends_with("/authorized_keys") || path.ends_with("/authorized_keys2")
+    is_home || path.ends_with("/.ssh") || path.ends_with("/authorized_keys") || path.ends_with("/authorized_keys2")
 }
 
 /// Units whose start, stop or restart may cut suil's own access, without their suffix.

@@ -1,4 +1,5 @@
-//! Traits for what only some kinds have. A type that implements one must also return itself from the accessor of [`Resource`].
+//! Traits for what only some kinds have. A type that implements one must also return itself from the matching `as_…`
+//! method of [`Resource`].
 
 use super::{FactRequest, Facts, Resource, ResourceChange, ResourceId, ResourceTrigger, TriggerAction};
 use std::sync::Arc;
@@ -37,7 +38,7 @@ pub trait TriggerRules {
 
 /// A user or a group. See [`Resource::as_account`].
 pub trait AccountRules {
-    /// The request for the data that it owns. The answer is a list of paths.
+    /// The request for the files that it owns on the node. The answer is a list of paths.
     fn request_owned_data(&self) -> FactRequest;
 
     /// The facts that [`AccountRules::list_parts`] needs; none if it has no parts.
@@ -74,7 +75,8 @@ pub trait CheckoutRules {
 
 /// A resource that is a part of another one, such as the key of a user. See [`Resource::as_part`].
 pub trait PartRules {
-    /// The resource that this one is a part of. While that is in the data, a part is removed without `--prune`.
+    /// The resource that this one is a part of. While that resource is still declared, a part that has left the data is
+    /// removed even without `--prune`.
     fn part_of(&self) -> ResourceId;
 
     /// For the removal of a line: the file that has it, if only the facts show the path.
@@ -86,7 +88,7 @@ pub trait PartRules {
 /// A resource that has a second entry in the node's list of managed resources, such as the address of a download. See
 /// [`Resource::as_scoped`].
 pub trait ScopeRules {
-    /// The second entry. It records an attribute whose earlier value cannot be read from the node itself.
+    /// The second entry, called its *scope*. It records an attribute whose earlier value cannot be read from the node itself.
     fn scope_entry(&self) -> Option<ResourceId>;
 
     /// For the removal of such an entry: the same removal, but without what the resources in the data need. `None` for the

@@ -34,13 +34,14 @@ pub enum ContentDetail<'a> {
 
 /// Returns the request for `path`.
 pub fn request_path(path: &str, want: ContentDetail<'_>) -> FactRequest {
-    let want = match want {
+    // The form in which the shell function `facts_path` takes it.
+    let detail = match want {
         ContentDetail::Nothing => "-".to_owned(),
         ContentDetail::Content => "+".to_owned(),
         ContentDetail::Differing(sha256) => sha256.to_owned(),
         ContentDetail::Digest(sha256) => format!("={sha256}"),
     };
-    FactRequest::new(PATH_FACT, [path, &want])
+    FactRequest::new(PATH_FACT, [path, &detail])
 }
 
 /// Returns the request for the folder that contains `path`.

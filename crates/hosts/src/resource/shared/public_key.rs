@@ -15,6 +15,6 @@ pub fn parse_public_key(line: &str) -> Option<(&str, &str)> {
     let body = words.find(|word| !word.is_empty())?;
 
     // The body begins with the length of the type as four bytes, which is `AAAA` in Base64.
-    let base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
-    (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(base64)).then_some((kind, body))
+    let is_base64 = |c: char| c.is_ascii_alphanumeric() || "+/=".contains(c);
+    (body.len() >= 32 && body.starts_with("AAAA") && body.chars().all(is_base64)).then_some((kind, body))
 }

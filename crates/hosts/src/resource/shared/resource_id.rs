@@ -24,22 +24,24 @@ impl ResourceId {
         self.0.split_once(' ').map_or("", |(_, name)| name)
     }
 
-    /// The rules of its kind. `None` for the steps of `deploy()` and of `suil run`.
+    /// The rules of its kind. `None` for a step that is no resource: one of `suil run`, or of a module's function `deploy()`.
     pub fn rules(&self) -> Option<&'static ResourceKind> {
         find_kind(self.kind())
     }
 
+    /// True if `--prune` removes its kind in this stage, for example with the services.
     pub fn has_removal_turn(&self, turn: RemovalTurn) -> bool {
         self.rules().and_then(|kind| kind.removal).is_some_and(|rule| rule.turn == turn)
     }
 
-    /// The file of which the resource is a part, such as a line.
+    /// For a resource that is a part of a file, such as `line /etc/fstab: /data`: the path of that file.
     pub fn find_edited_file(&self) -> Option<&str> {
         let (path, _) = self.name().split_once(": ")?;
+        // The path of a whole file may contain `: ` too.
         (self.footprint().paths == [path]).then_some(path)
     }
 
-    /// True for a command, a repair, or a step of `deploy()`.
+    /// True if it runs code of the user, which may change anything: a `command`, an `in_force`, or a step that is no resource.
     pub fn is_program(&self) -> bool {
         self.rules().is_none() || self.footprint().reach == super::Reach::Program
     }

@@ -48,7 +48,7 @@ pub trait Declared {
 
 /// A thing on a node with a desired state. Each kind has its own file in the folder of its subject.
 pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
-    /// The one form of a name that has several spellings.
+    /// The one form of a name that has several spellings: `nginx` for the service `nginx.service`.
     fn normal_name(&self) -> String {
         self.name().to_owned()
     }
@@ -89,8 +89,8 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         WantedPath { owner, group, ..WantedPath::default() }
     }
 
-    /// Changes `facts` to what a run would find after this resource's changes. Tests of modules plan with the result,
-    /// which must need no changes.
+    /// Changes `facts` to what a run would find after this resource's changes. The later resources of a plan are compared with
+    /// the result. Comparing this resource with it must give no changes.
     fn simulate(&self, facts: &mut Facts);
 
     /// The programs that its changes run on a node; see [`super::ResourceKind::tools`].
@@ -124,7 +124,7 @@ pub trait Resource: Declared + Any + Send + Sync + std::fmt::Debug {
         None
     }
 
-    /// True if it should exist, not be absent or off.
+    /// True if the data wants it to exist. False if it should be absent, or for a service, off.
     fn is_wanted(&self) -> bool {
         !matches!(self.wanted().get("ensure").and_then(PlainValue::as_str), Some("absent" | "purged"))
     }
@@ -194,7 +194,7 @@ impl dyn Resource {
     }
 }
 
-/// True for a place in the files of a stock module.
+/// True for a declaration in a stock module, which is one that comes with suil.
 pub fn is_stock_place(place: Place) -> bool {
     place.to_string().starts_with("stock:")
 }

@@ -67,7 +67,7 @@ impl DeviceFact {
         non_empty(&self.content()?.holds)
     }
 
-    /// Gives the device a filesystem with a UUID, and lets `change` describe it.
+    /// Predicts the answer after the device is formatted: it exists and has a UUID, and `change` sets the other values.
     pub fn simulate_filesystem(&mut self, change: impl FnOnce(&mut DeviceContent)) {
         let mut content = self.content().cloned().unwrap_or_default();
         if content.uuid.is_empty() {

@@ -110,14 +110,14 @@ impl Resource for FilesystemResource {
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, _force: bool) -> Result<Vec<ResourceChange>, Problem> {
         let (device, FilesystemAttributes { kind, label, options }) = (self.name(), &self.attributes);
         let fact: DeviceFact = facts.require(self, &self.request())?;
-        let is_planned = effects.has(&Effect::Path(device.to_owned()));
+        let is_made_earlier = effects.has(&Effect::Path(device.to_owned()));
 
         if let Some(content) = fact.content() {
             self.check_label_is_free(&content.other_labels)?;
             if content.kind == kind.word() {
                 return Ok(Vec::from_iter(self.change_label(&content.label)));
             }
-        } else if !is_planned {
+        } else if !is_made_earlier {
             return Err(missing_device_problem(self));
         }
 
@@ -130,6 +130,7 @@ impl Resource for FilesystemResource {
             return Err(problem.help(format!("declare package(\"{package}\") before it")));
         }
 
+        // An empty label means none.
         let mut arguments = vec![device, kind.word(), label.as_deref().unwrap_or_default()];
         arguments.extend(options.iter().map(String::as_str));
         Ok(vec![ResourceChange {
@@ -138,7 +139,8 @@ impl Resource for FilesystemResource {
             diff: ResourceDiff::of("type", Some("empty"), Some(kind.word())),
             action: OperationAction::call("filesystem_make", arguments),
             remarks: Vec::from_iter((!options.is_empty()).then(|| ("with", options.join(" ")))),
-            judged_then: is_planned.then(|| ChangeNote::Precondition("known only after the device exists".to_owned())),
+            judged_then: is_made_earlier
+                .then(|| ChangeNote::Precondition("known only after the device exists".to_owned())),
             ..ResourceChange::default()
         }])
     }

@@ -72,7 +72,7 @@ impl MountAttributes {
         let kind = to_word("type", self.kind.as_deref())?;
         let options = to_word("options", self.options.as_deref().or(Some(DEFAULT_OPTIONS)))?;
 
-        // A `#` at the start would turn the line into a comment.
+        // A `#` at the start would turn the line into a comment, so it is written in octal.
         let source = source.strip_prefix('#').map_or(source.clone(), |rest| format!("\\043{rest}"));
         Ok(format!("{source} {} {kind} {options} {} {}", escape_fstab(point), self.dump, self.pass))
     }

@@ -30,7 +30,7 @@ pub fn request_mounts(path: &str) -> FactRequest {
     FactRequest::typed::<MountsFact>(FACT, [path]).outside_state()
 }
 
-/// The request for the home of a user, if it is not `new_home` already.
+/// The request for the present home of a user, if it is not `new_home` already. The node gets `-` if there is no new home.
 pub fn request_home_mounts(user: &str, new_home: Option<&str>) -> FactRequest {
     FactRequest::typed::<MountsFact>(HOME_FACT, [user, new_home.unwrap_or("-")]).outside_state()
 }
@@ -69,7 +69,9 @@ impl<'a> MountsBelow<'a> {
         for earlier in &effects.settled {
             let Some((entry, ensure)) = find_fstab_entry(&**earlier) else { continue };
             let point = respell(earlier.name());
-            sources.retain(|(_, other)| *other != point || ensure == MountEnsure::Present);
+            // Mounting or unmounting ends the old mount at this point. `present` only writes /etc/fstab.
+            let keeps_old_mount = ensure == MountEnsure::Present;
+            sources.retain(|(_, other)| *other != point || keeps_old_mount);
 
             let needed = entry.list_source_paths().into_iter().map(|path| respell(&path));
             sources.extend(needed.filter(|path| is_below(path, folder)).map(|path| (path, point.clone())));

@@ -70,14 +70,17 @@ impl Resource for SwapResource {
         if saved.map(read_options) != wanted.map(read_options) {
             diff.add("/etc/fstab", saved, wanted);
         }
+        // `present` only writes the line, and neither turns the swap on nor off.
         if self.ensure != MountEnsure::Present && fact.now != is_wanted {
             diff.add("used", Some(format_flag(fact.now)), Some(format_flag(is_wanted)));
         }
-        if diff.attributes.is_empty() && !(force && is_wanted) {
+        let is_forced = force && is_wanted;
+        if diff.attributes.is_empty() && !is_forced {
             return Ok(Vec::new());
         }
 
         let device = shell::quote(&self.device());
+        // Without a wanted line, `swap_save` removes the line of this source.
         let save = format!("swap_save {}\n", shell::join([self.source.as_str()].into_iter().chain(wanted)));
         let (verb, title, script) = match self.ensure {
             MountEnsure::Absent => (OperationVerb::Remove, "remove the swap", format!("swap_off {device}\n{save}")),

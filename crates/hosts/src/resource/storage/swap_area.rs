@@ -96,15 +96,20 @@ impl Resource for SwapAreaResource {
         let (is_swap, found_size) = (fact.has_type("swap"), fact.file_size());
 
         if self.ensure.is_absent() {
-            let mut changes = self.mount.compare(facts, effects, false)?;
-            changes.extend((is_swap && !self.name().starts_with("/dev/")).then(|| self.remove_file(found_size)));
+            let force = false;
+            let mut changes = self.mount.compare(facts, effects, force)?;
+            let is_swap_file = is_swap && !self.name().starts_with("/dev/");
+            changes.extend(is_swap_file.then(|| self.remove_file(found_size)));
             return Ok(changes);
         }
-        if is_swap && (self.size.is_none() || self.size == found_size) {
+        let is_device = self.size.is_none();
+        let is_area_ready = is_swap && (is_device || self.size == found_size);
+        if is_area_ready {
             let mut changes = self.mount.compare(facts, effects, force)?;
             for change in &mut changes {
-                // suil did not create a device, so the new line is what `--prune` may remove later.
-                change.creates = self.size.is_none() && change.verb == OperationVerb::Create;
+                // `--prune` removes only what suil has created. For a device, a new line in /etc/fstab is enough,
+                // because nothing is deleted with it. An existing file must stay.
+                change.creates = is_device && change.verb == OperationVerb::Create;
             }
             return Ok(changes);
         }
@@ -145,7 +150,8 @@ impl SwapAreaResource {
 
     fn make_area(&self, fact: &DeviceFact, facts: &Facts, effects: &PlannedEffects) -> Result<ResourceChange, Problem> {
         let (path, is_file, is_missing) = (self.name(), self.size.is_some(), fact.content().is_none());
-        if !is_file && is_missing && !effects.has(&Effect::Path(path.to_owned())) {
+        let is_made_earlier = effects.has(&Effect::Path(path.to_owned()));
+        if !is_file && is_missing && !is_made_earlier {
             return Err(missing_device_problem(self));
         }
         self.check_same_disk(facts)?;
@@ -198,10 +204,12 @@ impl SwapAreaResource {
             .then(|| format!("it needs {}, and its filesystem has room for {}", format_size(size), format_size(room)))
     }
 
-    /// Fails if /etc/fstab lists the empty device as swap, because its name may have passed to another disk.
+    /// Fails if /etc/fstab lists the empty device as swap, because a name such as `/dev/sdb` may have passed to another disk.
     fn check_same_disk(&self, facts: &Facts) -> Result<(), Problem> {
         let swap = self.mount.requests().iter().find_map(|request| facts.read::<SwapFact>(request).ok());
-        if !is_unstable_name(self.name()) || swap.is_none_or(|swap| swap.saved.is_empty()) {
+        let is_in_fstab = swap.is_some_and(|swap| !swap.saved.is_empty());
+        let may_be_other_disk = is_in_fstab && is_unstable_name(self.name());
+        if !may_be_other_disk {
             return Ok(());
         }
         Err(self.problem("/etc/fstab has it as swap, but the device of this name is empty").help(USE_STABLE_NAME))

@@ -40,6 +40,9 @@ struct VolumeAttributes {
     devices: Vec<String>,
 }
 
+/// For `request_device`: the devices of a group get no filesystem.
+const NO_FILESYSTEM: &str = "";
+
 /// ext4 and XFS leave the end of a device unused if it is too small for a group of blocks.
 const UNUSED_END: u64 = 32 << 20;
 
@@ -129,7 +132,7 @@ impl_declared!(VolumeResource, KIND.name);
 
 impl Resource for VolumeResource {
     fn requests(&self) -> Vec<FactRequest> {
-        let devices = self.attributes.devices.iter().map(|device| request_device(device, ""));
+        let devices = self.attributes.devices.iter().map(|device| request_device(device, NO_FILESYSTEM));
         std::iter::once(self.request()).chain(devices).collect()
     }
 
@@ -158,6 +161,7 @@ impl Resource for VolumeResource {
     fn simulate(&self, facts: &mut Facts) {
         let state = self.read_state(facts).unwrap_or_default();
         let (old_size, space) = (state.size.parse().unwrap_or(0), self.find_group_space(facts));
+        // A volume never shrinks, and 0 would mean that it does not exist.
         let size = self.find_wanted_size(old_size, space).max(old_size).max(1);
 
         let members = self.simulate_added_devices(facts, &state.members);
@@ -187,12 +191,14 @@ impl VolumeResource {
     }
 
     fn change_volume(&self, state: &VolumeState, space: GroupSpace) -> Result<Option<ResourceChange>, Problem> {
+        // 0 if the volume does not exist.
         let old_size = state.size.parse().unwrap_or(0);
         let wanted = self.find_wanted_size(old_size, space);
         if old_size > 0 && wanted <= old_size {
             return Ok(self.grow_filesystem(state.filesystem.parse().unwrap_or(0), old_size));
         }
 
+        // It is not known for a group that this plan creates.
         let is_space_known = space.total > 0;
         if is_space_known && (wanted == 0 || wanted - old_size > space.free) {
             let (needed, free) = (format_size(wanted - old_size), format_size(space.free));
@@ -204,6 +210,7 @@ impl VolumeResource {
             0 => (OperationVerb::Create, "create the volume", "volume_make"),
             _ => (OperationVerb::Change, "grow the volume", "volume_grow"),
         };
+        // LVM takes a size with `-L`, and a share of the group with `-l`.
         let (flag, amount) = match &self.attributes.size {
             VolumeSize::Bytes(bytes) => ("-L", format!("{bytes}b")),
             VolumeSize::AllFree if old_size > 0 => ("-l", "+100%FREE".to_owned()),
@@ -224,17 +231,19 @@ impl VolumeResource {
     fn find_wanted_size(&self, old_size: u64, space: GroupSpace) -> u64 {
         match self.attributes.size {
             _ if old_size > 0 && !self.attributes.grow => old_size,
+            // LVM allocates whole extents. It rounds a size up, and a percentage down.
             VolumeSize::Bytes(bytes) => bytes.div_ceil(space.extent).saturating_mul(space.extent),
             VolumeSize::Percent(percent) => space.total / 100 * percent / space.extent * space.extent,
             VolumeSize::AllFree => old_size.saturating_add(space.free),
         }
     }
 
-    /// The change for a filesystem that has not grown with its volume.
-    fn grow_filesystem(&self, used: u64, size: u64) -> Option<ResourceChange> {
-        (self.attributes.grow && used > 0 && size.saturating_sub(used) > UNUSED_END).then(|| ResourceChange {
+    /// The change for a filesystem that has not grown with its volume. `filesystem_size` is 0 if suil cannot grow it.
+    fn grow_filesystem(&self, filesystem_size: u64, volume_size: u64) -> Option<ResourceChange> {
+        let is_too_small = filesystem_size > 0 && volume_size.saturating_sub(filesystem_size) > UNUSED_END;
+        (self.attributes.grow && is_too_small).then(|| ResourceChange {
             title: format!("grow the filesystem on {}", self.name()),
-            diff: ResourceDiff::of("size", Some(&format_size(used)), Some(&format_size(size))),
+            diff: ResourceDiff::of("size", Some(&format_size(filesystem_size)), Some(&format_size(volume_size))),
             action: OperationAction::call("filesystem_grow", [format!("/dev/{}", self.name()).as_str()]),
             ..ResourceChange::default()
         })

@@ -16,7 +16,7 @@ pub const RULES: ToolRules = ToolRules {
     purges: false,
     release_hold: "`/etc/apk/world`",
     settings: &["/etc/apk/"],
-    key_path: |name, file| format!("/etc/apk/keys/{}", file.map_or(format!("{name}.rsa.pub"), str::to_owned)),
+    key_path: |name, key_name| format!("/etc/apk/keys/{}", key_name.map_or(format!("{name}.rsa.pub"), str::to_owned)),
     source_path: |name| format!("/etc/apk/repositories.d/{name}.list"),
     shares_source_file: false,
     format_source,
@@ -37,8 +37,8 @@ fn parse_apk(lines: &str) -> InstalledPackage {
 
 /// One address a line. apk has no other way to disable a repository than a comment.
 fn format_source(settings: &RepositorySettings, _name: &str, _key: &str) -> String {
-    let start = if settings.enabled { "" } else { "#" };
-    settings.uris.iter().map(|uri| format!("{start}{uri}\n")).collect()
+    let comment_sign = if settings.enabled { "" } else { "#" };
+    settings.uris.iter().map(|uri| format!("{comment_sign}{uri}\n")).collect()
 }
 
 fn find_fault(settings: &RepositorySettings) -> Option<RepositoryFault> {

@@ -29,7 +29,7 @@ pub fn parse_dpkg(lines: &str) -> InstalledPackage {
     for line in lines.lines() {
         let fields: Vec<&str> = line.split('\t').collect();
         let [_, want, flag, status, version, _] = fields.as_slice() else { continue };
-        // A hold remains after its package was removed.
+        // dpkg keeps a hold after its package was removed, but then it does not count.
         package.held |= *want == "hold" && !["not-installed", "config-files"].contains(status);
         let state = match (*flag, *status) {
             (_, "not-installed") => continue,
@@ -41,6 +41,7 @@ pub fn parse_dpkg(lines: &str) -> InstalledPackage {
         if state != PackageState::Leftovers {
             package.add_version(version);
         }
+        // Combine it with the other architectures: broken wins over installed, and installed over leftovers.
         package.state = match (std::mem::take(&mut package.state), state) {
             (broken @ PackageState::Broken(_), _) => broken,
             (PackageState::Installed, PackageState::Leftovers) => PackageState::Installed,
@@ -51,14 +52,14 @@ pub fn parse_dpkg(lines: &str) -> InstalledPackage {
 }
 
 /// The text of a `.sources` file, without the fields that are empty.
-fn format_source(settings: &RepositorySettings, _name: &str, key: &str) -> String {
+fn format_source(settings: &RepositorySettings, _name: &str, key_path: &str) -> String {
     let fields = [
         ("Types", settings.types.join(" ")),
         ("URIs", settings.uris.join(" ")),
         ("Suites", settings.suites.join(" ")),
         ("Components", settings.components.join(" ")),
         ("Architectures", settings.architectures.join(" ")),
-        ("Signed-By", if settings.key.is_some() { key } else { "" }.to_owned()),
+        ("Signed-By", if settings.key.is_some() { key_path } else { "" }.to_owned()),
         ("Trusted", if settings.trusted { "yes" } else { "" }.to_owned()),
         ("Enabled", if settings.enabled { "" } else { "no" }.to_owned()),
     ];

@@ -23,8 +23,8 @@ pub const RULES: ToolRules = ToolRules {
     find_fault: RepositorySettings::find_pgp_key_fault,
 };
 
-/// Reads lines of `name epoch version release arch`, separated by tabs, optionally after `=` and a tab. Messages have no tabs and
-/// are ignored.
+/// Reads lines of `name epoch version release arch`, separated by tabs, optionally after the mark `=` and a tab. Messages of rpm,
+/// such as "package x is not installed", have no tabs and are ignored.
 pub fn parse_rpm(lines: &str) -> InstalledPackage {
     let mut package = InstalledPackage::default();
     for line in lines.lines() {
@@ -43,14 +43,14 @@ pub fn parse_rpm(lines: &str) -> InstalledPackage {
     package
 }
 
-/// The line that [`parse_rpm`] would read after an installation, for simulated facts.
+/// The line that [`parse_rpm`] would read after an installation.
 fn format_installed(name: &str, version: &str) -> String {
     let (epoch, rest) = version.split_once(':').unwrap_or(("0", version));
     let (version, release) = rest.split_once('-').unwrap_or((rest, "1"));
     format!("=\t{name}\t{epoch}\t{version}\t{release}\tnoarch\n")
 }
 
-fn format_source(settings: &RepositorySettings, name: &str, key: &str) -> String {
+fn format_source(settings: &RepositorySettings, name: &str, key_path: &str) -> String {
     let mut text = format!("[{name}]\nname={}\n", settings.description.as_deref().unwrap_or(name));
     if !settings.uris.is_empty() {
         text.push_str(&format!("baseurl={}\n", settings.uris.join("\n        ")));
@@ -60,7 +60,7 @@ fn format_source(settings: &RepositorySettings, name: &str, key: &str) -> String
     text.push_str(&format!("enabled={}\n", u8::from(settings.enabled)));
     text.push_str(&format!("gpgcheck={}\n", u8::from(!settings.trusted)));
     if settings.key.is_some() {
-        text.push_str(&format!("gpgkey=file://{key}\n"));
+        text.push_str(&format!("gpgkey=file://{key_path}\n"));
     }
     text
 }

@@ -39,8 +39,8 @@ fn format_source(settings: &RepositorySettings, name: &str, _key: &str) -> Strin
     lines.push(format!("SigLevel = {level}"));
     lines.extend(settings.uris.iter().map(|uri| format!("Server = {uri}")));
     lines.extend(settings.mirrorlist.iter().map(|path| format!("Include = {path}")));
-    let start = if settings.enabled { "" } else { "#" };
-    lines.iter().map(|line| format!("{start}{line}\n")).collect()
+    let comment_sign = if settings.enabled { "" } else { "#" };
+    lines.iter().map(|line| format!("{comment_sign}{line}\n")).collect()
 }
 
 fn find_fault(settings: &RepositorySettings) -> Option<RepositoryFault> {

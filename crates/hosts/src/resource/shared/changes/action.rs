@@ -12,8 +12,8 @@ use suil_base::core::{PlainValue, shell};
 pub struct OperationAction {
     pub code: ActionCode,
     pub uploads: Vec<FileUpload>,
-    /// A layer that is applied on the control machine. Then nothing runs on the node, and the code only describes the
-    /// step.
+    /// A Terraform plan that is applied on the machine where suil runs. Then nothing runs on the node, and the code only
+    /// describes the step.
     pub layer: Option<SavedLayerPlan>,
 }
 
@@ -60,7 +60,7 @@ impl From<ActionCode> for OperationAction {
     }
 }
 
-/// The status of `package_refuse`.
+/// The exit status of the shell function `package_refuse`: the package tool would also remove or downgrade other packages.
 const NOT_ALLOWED: i32 = 77;
 
 impl OperationAction {
@@ -114,7 +114,10 @@ impl OperationAction {
         };
         match &self.code {
             ActionCode::Call { function, args } => call(function, args),
-            ActionCode::WriteFile { path, access } => build_put_script(path, access, None, None),
+            ActionCode::WriteFile { path, access } => {
+                let (validate, before) = (None, None);
+                build_put_script(path, access, validate, before)
+            }
             ActionCode::MakeDirectory { path, access } => format!("make_directory {} {access}\n", shell::quote(path)),
             ActionCode::Packages(transaction) => transaction.to_script(),
             ActionCode::PackageUpdates(excluded) => {
@@ -135,7 +138,7 @@ impl OperationAction {
         matches!(self.code, ActionCode::Packages(_) | ActionCode::PackageUpdates(_))
     }
 
-    /// True if it is a script that contains this name.
+    /// True if it is a script that has `name` as a whole word, with or without `.service` after it.
     pub fn has_word(&self, name: &str) -> bool {
         let is_separator = |c: char| !c.is_alphanumeric() && !"-_@.".contains(c);
         let is_name = |word: &str| word.trim_end_matches(".service") == name;
@@ -151,6 +154,7 @@ impl OperationAction {
 /// A step of `service_change` on the node.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ServiceStep {
+    /// `systemctl daemon-reload`
     ReloadUnits,
     Unmask,
     Enable,
@@ -160,11 +164,12 @@ pub enum ServiceStep {
     StartAnew,
     Restart,
     Reload,
+    /// Like `Restart`, but a stopped service stays stopped. The same holds for `TryReload`.
     TryRestart,
     TryReload,
     Stop,
     Mask,
-    /// Gives it the symlinks from this line of a run in the journal.
+    /// Restores the symlinks that enable or mask it, as this line of the node's undo journal has saved them.
     RestoreLinks {
         run: u64,
         line: usize,

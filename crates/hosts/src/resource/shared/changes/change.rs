@@ -1,4 +1,7 @@
 //! A change of a resource, and the differences that it shows.
+//!
+//! A saved plan has a digest of each change, and is refused if the change differs when it is applied. A field that saved plans
+//! "do not cover" is left out of that digest.
 
 use crate::resource::shared::{
     Effect, MachineRestart, Obstacle, OperationAction, ReplacedFile, ResourceId, ServiceGuard, Undo,
@@ -24,7 +27,7 @@ pub struct ResourceChange {
     pub traits: ChangeTraits,
     /// Runs before the action, and lets it cope with what earlier operations may have brought. Saved plans do not cover it.
     pub preparation: String,
-    /// A check that is only possible when the operation runs, such as `validate`.
+    /// A line of the plan about what is only decided when the operation runs, such as `validate`, or about a consequence.
     pub judged_then: Option<ChangeNote>,
     /// More lines of the plan, each with a label. Saved plans do not cover them.
     pub remarks: Vec<(&'static str, String)>,
@@ -32,32 +35,35 @@ pub struct ResourceChange {
     pub brings: Vec<Effect>,
     /// The files whose content it replaces, edits or removes. The node keeps their originals.
     pub replaces: Vec<ReplacedFile>,
-    /// A script with the same effect on files, for the isolated preview of a takeover.
+    /// A script with the same effect on files. Before suil first replaces a configuration that it did not write (a takeover),
+    /// the node runs it in isolation, to show which settings would change.
     pub preview: Option<String>,
     pub undo: Undo,
     /// The keys, passwords and accounts that stop working through it. Saved plans do not cover them.
     pub revokes: Vec<Revocation>,
     /// The new file that only root can read, because it has a secret and the data names no owner, group or mode.
     pub closed_file: Option<String>,
-    /// Saved plans do not cover them.
+    /// Checks on the node that refuse the plan if the operation would fail. Saved plans do not cover them.
     pub obstacles: Vec<Obstacle>,
     /// The template unit that it removes, with all instances.
     pub removed_template: Option<String>,
-    /// True if the operation could cut suil's own access to the node.
+    /// True if the operation could cut suil's own access to the node, so that a new login is tested after it.
     pub guards_access: bool,
     /// The service that the change starts, restarts or reloads.
     pub service: Option<ServiceGuard>,
-    /// The commands that run on the node right before the change.
+    /// The tests that run on the node right before the change, and may skip it.
     pub guard: Option<CommandGuard>,
     pub attempts: OperationAttempts,
     /// Set if the machine restarts. Then the action only begins the restart.
     pub restart: Option<MachineRestart>,
     /// True if the resource is new afterwards. Only kinds with [`crate::resource::shared::Creation::Stated`] set it.
     pub creates: bool,
-    /// The entries of the node's list for the parts that it adds, such as the groups of a user.
+    /// The node keeps a list of what suil manages on it. These are its new entries for the parts that the change adds, such as
+    /// the groups of a user.
     pub made_parts: Vec<ResourceId>,
     /// The parent folders that it creates, unless an earlier operation has brought them.
     pub made_parents: Vec<ResourceId>,
+    /// The entries that it takes out of that list.
     pub removed_parts: Vec<ResourceId>,
 }
 
@@ -75,8 +81,8 @@ pub struct ChangeTraits {
     pub goes_first: bool,
     /// True if the resources that react to this resource need not react to this change.
     pub triggers_nothing: bool,
-    /// True if the change is needed only because of what the node remembers. The check after a run does not read the memory
-    /// again.
+    /// True if the change is needed only because of what the node remembers of earlier runs. The check after a run does not
+    /// read that again, and so must ignore the change.
     pub follows_memory: bool,
     /// Set if it prepares the next version of a service, while the present version has to keep serving.
     pub before_switch: Option<SwitchPreparation>,
@@ -105,12 +111,12 @@ pub struct Revocation {
     pub account: Option<String>,
 }
 
-/// The note of a change. Its variant decides whether the short form of a plan shows it. Saved plans cover its text.
+/// A line of the plan below a change. Its variant decides whether the short form of a plan shows it. Saved plans cover its text.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum ChangeNote {
     /// Something that the change expects from an earlier operation of the same plan. Only the full plan shows it.
     Precondition(String),
-    /// The guards of a command. Shown if the user wrote them.
+    /// The conditions under which a command runs, such as `unless`. Shown if the user wrote them.
     Guards(String),
     /// The command that checks a file. Shown if the user wrote it.
     Validation(String),
@@ -159,9 +165,9 @@ pub struct OperationAttempts {
 /// Tests that run on the node right before a change, and skip it if it is not needed. A skipped change triggers nothing.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommandGuard {
-    /// Ends the operation if the command is no longer needed, or if a guard gives no answer.
+    /// Shell code that ends the operation if it is no longer needed, or if a test gives no answer.
     pub questions: String,
-    /// Runs in place of an action whose script contains the guards, too.
+    /// The command alone. It replaces the action, whose script may begin with the same tests, so that they do not run twice.
     pub run: Option<String>,
 }
 
@@ -212,9 +218,9 @@ pub struct TextDiff {
     pub shared: bool,
     /// True if `after` has only the lines that an edit adds, because the file comes with an earlier operation.
     pub is_excerpt: bool,
-    /// Lines that must not be shown, whatever the mask knows, without their line ends, each with its replacement.
+    /// Lines that must not be shown even if they have no known secret, without their line ends, each with its replacement.
     pub covers: BTreeMap<String, String>,
-    /// True if suil has put a secret into the file, which the mask may no longer know.
+    /// True if suil has put a secret into the file, which the data may no longer have.
     pub has_had_secret: bool,
     /// Old lines that suil has written as public ones. They are shown whatever `covers` says.
     pub public_lines: BTreeSet<String>,

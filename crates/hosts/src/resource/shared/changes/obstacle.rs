@@ -9,7 +9,7 @@ use suil_base::core::shell;
 pub struct Obstacle {
     /// A function of `collector/operations/obstacles.sh`, with its arguments.
     pub script: String,
-    /// It follows the id of the resource.
+    /// The message of the refusal, which is shown after the id of the resource.
     pub what: String,
     pub help: String,
 }
@@ -24,24 +24,24 @@ impl Obstacle {
     }
 }
 
-/// Asks for the owner and the group that a change gives to a path, unless an earlier operation may create them.
+/// Adds an obstacle for the owner and for the group that a change gives to a path, in case the node lacks them.
 pub(crate) fn ask_for_accounts(change: &mut ResourceChange, resource: &dyn Resource, effects: &PlannedEffects) {
-    if change.verb == OperationVerb::Remove || effects.follows_command || effects.any_package() {
+    let may_be_created_earlier = effects.follows_command || effects.any_package();
+    if change.verb == OperationVerb::Remove || may_be_created_earlier {
         return;
     }
 
     let Ownership { owner, group } = resource.declaration().read_ownership();
+    // `kind` is the resource that would create the account, and `database` is where `getent` finds it.
     for (name, attribute, kind, database) in [(owner, "owner", "user", "passwd"), (group, "group", "group", "group")] {
         let Some(name) = name.as_deref() else { continue };
         let effect = if kind == "user" { Effect::User(name.to_owned()) } else { Effect::Group(name.to_owned()) };
         let is_known = name == "root" || name.bytes().all(|byte| byte.is_ascii_digit()) || effects.has(&effect);
 
-        // A template's braces have a message of their own.
-        if change.diff.has(attribute)
-            && !is_known
-            && !name.contains("{{")
-            && resource.id().footprint().reach == Reach::Paths
-        {
+        // Another check reports a name such as `{{ user }}`, with a better message.
+        let is_template = name.contains("{{");
+        let is_set_on_path = change.diff.has(attribute) && resource.id().footprint().reach == Reach::Paths;
+        if is_set_on_path && !is_known && !is_template {
             let help = format!("declare `{kind} {name}` before it, or correct the name");
             let what = format!("its {attribute} `{name}` does not exist");
             change.obstacles.push(Obstacle::new(["print_missing_account", database, name], what, help));

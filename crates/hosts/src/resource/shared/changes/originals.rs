@@ -1,6 +1,7 @@
 //! Before suil first replaces or removes a file that it did not write, the node keeps a copy, the "original".
 //!
-//! The node's list has an entry `original PATH` for each file that suil has written and that no other entry covers.
+//! A node keeps a list of what suil manages on it. It has an entry `original PATH` for each file that suil has written and
+//! that no other entry covers.
 //! `collector/files/originals.sh` makes the copies.
 
 use crate::resource::shared::ResourceId;
@@ -11,7 +12,7 @@ use suil_base::core::shell;
 
 const ENTRY: &str = "original";
 
-/// The line of a plan about the copy of an edit.
+/// The line of a plan about the copy of a file that suil has written and a person has then edited.
 pub(crate) const EDITED_COPY: &str = "a copy of the edit, in /var/lib/suil/edits";
 
 /// No larger file is kept. `collector/files/originals.sh` has the same limit.
@@ -24,12 +25,14 @@ pub struct ReplacedFile {
     pub found: FoundFile,
 }
 
-/// The knowledge of the plan about such a path.
+/// What the plan knows about the old content of a [`ReplacedFile`].
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FoundFile {
-    /// No file yet, or one that has suil's name. An earlier operation may still bring one.
+    /// No file yet, or one that only suil writes, such as `90-suil.conf`. An earlier operation may still bring one.
     Missing,
+    /// An existing file of this many bytes.
     Size(u64),
+    /// The node was not asked about the file.
     Unknown,
     /// A file of suil that was edited on the node.
     Edited,
@@ -46,7 +49,8 @@ impl ReplacedFile {
 
     /// A file whose state is among the facts.
     pub fn with_state(path: &str, state: &PathState) -> ReplacedFile {
-        let exists = *state.follow_links().0 == PathType::File;
+        let (followed_type, _) = state.follow_links();
+        let exists = *followed_type == PathType::File;
         ReplacedFile::new(path, if exists { FoundFile::Size(state.size) } else { FoundFile::Missing })
     }
 
@@ -82,7 +86,8 @@ impl ReplacedFile {
         }
     }
 
-    /// Its entry in the node's list. Folders have none: they can gain other files.
+    /// Its entry in the node's list. A folder has none, because it can gain other files. Neither has an edited file,
+    /// whose copy is no original.
     pub fn list_entry(&self) -> Option<ResourceId> {
         (!self.is_folder() && self.found != FoundFile::Edited).then(|| ResourceId::new(ENTRY, &self.path))
     }
@@ -96,7 +101,7 @@ pub fn list_replaced_files(list: &ManagedList) -> impl Iterator<Item = &str> {
 /// The files that suil has made or has written before.
 pub fn list_written_files(list: &ManagedList) -> BTreeSet<String> {
     let paths = |id: &ResourceId| match id.rules() {
-        // The file behind a symlink of suil may be that of another person.
+        // A `link` is left out: the file that it points to may belong to another person.
         Some(kind) if kind.name != "link" => id.footprint().paths,
         _ => (id.kind() == ENTRY).then(|| id.name().to_owned()).into_iter().collect(),
     };

@@ -15,7 +15,7 @@ pub struct PackageTransaction {
     pub steps: Vec<PackageStep>,
     /// True if the uploads of its operation are answers for debconf.
     pub has_answers: bool,
-    /// Set for a prune, which knows every package that it removes.
+    /// Set if `--prune` removes packages that have left the data. It knows every package that goes with them.
     pub pruned: Option<PrunedState>,
 }
 
@@ -31,10 +31,14 @@ pub struct PrunedState {
     pub was_replaced: bool,
 }
 
+/// What the shell functions take in place of an empty list of options.
+const NO_OPTIONS: &str = "-";
+
 /// The change of one package. Its texts consist of checked characters, and are not quoted.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PackageStep {
     pub action: PackageAction,
+    /// The options of the shell function `package_change`, such as `removals` or `no-recommends`.
     pub allow: Vec<String>,
     /// The name, `NAME=VERSION` or `NAME@SOURCE`.
     pub spec: String,
@@ -56,7 +60,7 @@ impl PackageStep {
 pub enum PackageAction {
     Install,
     Latest,
-    /// Marks a dependency as installed for itself.
+    /// Marks a dependency as manually installed, so that it stays when the package that needs it is removed.
     Keep,
     Remove,
     Purge,
@@ -92,7 +96,8 @@ impl PackageTransaction {
     fn format_changes(&self) -> String {
         let (tool, groups) = (self.tool.name(), self.format_groups());
         let removes = |step: &PackageStep| step.action.removes();
-        if self.steps.iter().any(removes) && !self.steps.iter().all(removes) {
+        let removes_and_installs = self.steps.iter().any(removes) && !self.steps.iter().all(removes);
+        if removes_and_installs {
             return format!("package_together {tool} {}\n", groups.join(" -- "));
         }
         groups.iter().map(|group| format!("package_change {tool} {group}\n")).collect()
@@ -105,11 +110,12 @@ impl PackageTransaction {
         let first = self.steps.iter().find(installs)?;
         let steps = earlier.iter().chain([&self]).flat_map(|transaction| &transaction.steps);
 
-        let mut arguments = vec![self.tool.name().to_owned(), format!("-,{}", first.allow.join(","))];
+        let mut arguments = vec![self.tool.name().to_owned(), format!("{NO_OPTIONS},{}", first.allow.join(","))];
         for step in steps.filter(|step| step.action != PackageAction::Keep) {
             if step.spec.contains('@') {
                 return None;
             }
+            // As for apt, a dash after the name means that the package is removed.
             arguments.push(format!("{}{}", step.spec, if step.action.removes() { "-" } else { "" }));
         }
         Some(format!("package_preview {}\n", shell::join(arguments.iter().map(String::as_str))))
@@ -131,7 +137,7 @@ impl PackageTransaction {
         let (mut lines, mut titles) = (Vec::new(), Vec::new());
         if !removed.is_empty() {
             // They may conflict with the packages that took their place.
-            let allow = if self.steps.iter().all(|step| step.action.removes()) { "-" } else { "removals" };
+            let allow = if self.steps.iter().all(|step| step.action.removes()) { NO_OPTIONS } else { "removals" };
             lines.push(format!("package_change {tool} install {allow} {}", removed.join(" ")));
             titles.push(format!("install {} again", removed.join(", ")));
         }
@@ -165,9 +171,10 @@ impl PackageTransaction {
         self.steps.iter().filter_map(|step| step.spec.split(['=', '@']).next())
     }
 
+    /// `ACTION OPTIONS SPEC…` for each group of steps with the same action and options.
     fn format_groups(&self) -> Vec<String> {
         let format_head = |step: &PackageStep| {
-            let options = if step.allow.is_empty() { "-".to_owned() } else { step.allow.join(",") };
+            let options = if step.allow.is_empty() { NO_OPTIONS.to_owned() } else { step.allow.join(",") };
             format!("{} {options}", step.action.word())
         };
         join_groups(self.steps.iter().map(|step| (format_head(step), step.spec.as_str())), " ")
@@ -175,6 +182,7 @@ impl PackageTransaction {
 }
 
 impl PrunedState {
+    /// The undo of a prune. Of all `removed` packages, `named` are in its title, and `dependencies` were not installed manually.
     fn build_script(&self, tool: &str, named: &[&str], removed: &[&str], dependencies: &[&str]) -> UndoScript {
         let to_spec = |name: &&str| match self.versions.get(*name) {
             Some(version) => shell::quote(&format!("{name}={version}")),
@@ -201,7 +209,7 @@ impl PrunedState {
     }
 }
 
-/// The guard of a transaction that only keeps these packages away.
+/// For a transaction that only keeps these packages away: the test on the node that skips it if none of them is installed.
 pub fn build_avoid_guard<'a>(tool: PackageTool, names: impl IntoIterator<Item = &'a str>) -> CommandGuard {
     let arguments = shell::join([tool.name()].into_iter().chain(names));
     CommandGuard::only_if(&format!("has_any_package {arguments}"), "no package has brought it")
@@ -228,6 +236,7 @@ pub fn join_changes(changes: &[ResourceChange]) -> ResourceChange {
     let mut undo = Undo::default();
     changes.iter().for_each(|change| undo.join(change.undo.clone()));
     undo.script = transaction.build_undo_script().or(undo.script);
+    // The undo of a prune restores the versions and the stopped services too, so that limit does not apply to it.
     undo.stays.retain(|(_, why)| transaction.pruned.is_none() || *why != RETURNS_AS_NEW);
 
     // Beside other steps, the transaction itself keeps an avoided package away. Nothing changes, so there is nothing to show.

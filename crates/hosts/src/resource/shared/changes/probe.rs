@@ -45,6 +45,7 @@ impl ProbeAttributes {
     /// The name of the first attribute that is given.
     pub fn find_given(&self) -> Option<&'static str> {
         let ProbeAttributes { target: PortOrPath { port, path }, url, run, status } = self;
+        // In the order of the fields, which is also the order of `TABLE`.
         let given = [port.is_some(), path.is_some(), url.is_some(), run.is_some(), status.is_some()];
         Self::TABLE.iter().zip(given).find(|(_, is_given)| *is_given).map(|(attribute, _)| attribute.name)
     }
@@ -61,19 +62,21 @@ impl ProbeAttributes {
             return refuse("it has several conditions");
         }
 
-        let reject = |key, fault: &str, expected| Err(from.attribute_problem(key, fault).expected(expected));
+        let refuse_attribute = |key, fault: &str, expected| Err(from.attribute_problem(key, fault).expected(expected));
         match (&probe, status) {
             (Probe::Port(_) | Probe::Path(_) | Probe::Run(_), Some(_)) => {
-                reject("status", "is set without `url`", "expected `url` as well")
+                refuse_attribute("status", "is set without `url`", "expected `url` as well")
             }
             (Probe::Port(port @ (..=0 | 65536..)), _) => {
-                reject("port", &format!("is {port}"), "expected a number from 1 to 65535")
+                refuse_attribute("port", &format!("is {port}"), "expected a number from 1 to 65535")
             }
-            (Probe::Url { url, .. }, _) if !is_web_address(url) => {
-                reject("url", "is not a web address", "expected an address such as `http://localhost:8080/health`")
-            }
+            (Probe::Url { url, .. }, _) if !is_web_address(url) => refuse_attribute(
+                "url",
+                "is not a web address",
+                "expected an address such as `http://localhost:8080/health`",
+            ),
             (_, Some(status @ (..=99 | 600..))) => {
-                reject("status", &format!("is {status}"), "expected a number such as 200")
+                refuse_attribute("status", &format!("is {status}"), "expected a number such as 200")
             }
             (Probe::Path(path), _) => from.absolute_path("`path`", path).map(Probe::Path),
             _ => Ok(probe),

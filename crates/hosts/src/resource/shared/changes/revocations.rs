@@ -1,7 +1,9 @@
 //! Names the credentials that a change makes invalid, and finds them in the content of files.
 //!
-//! An automatic undo does not take such a change back. So the change of a file is a revocation only if its content shows that a
-//! credential is lost.
+//! An automatic undo avoids taking such a *revocation* back, so that a revoked credential stays revoked. So the change of a file
+//! counts as one only if its content shows that a credential is lost.
+//!
+//! A [`Mask`] replaces each secret of the data by a placeholder such as `‹secret 0123›`.
 
 use crate::resource::shared::node_text::named_secrets::split_named_secret;
 use crate::resource::shared::{
@@ -23,6 +25,7 @@ impl ResourceChange {
     pub fn find_replaced_database_password(&self) -> Option<&Revocation> {
         let is_password =
             |revocation: &&Revocation| revocation.account.is_none() && revocation.credential.starts_with(OLD_PASSWORD);
+        // A change that replaces files is about a password in a file, such as htpasswd.
         self.revokes.iter().find(is_password).filter(|_| self.replaces.is_empty())
     }
 }
@@ -47,7 +50,7 @@ pub fn name_lost_key(old_line: &str, new_lines: &str) -> Option<String> {
     let (kind, body) = parse_public_key(old_line)?;
     let (old_start, comment) = old_line.split_once(body)?;
 
-    // A key without options has no restrictions.
+    // The start of a line has the options and the type of its key. The type alone means that the key has no restrictions.
     let mut new_starts = list_active_lines(new_lines).filter_map(|line| Some(line.split_once(body)?.0.trim()));
     if new_starts.any(|start| start == kind || start == old_start.trim()) {
         return None;
@@ -130,6 +133,7 @@ fn read_named_secret(line: &str) -> Option<&str> {
     let name = name.to_lowercase();
     let value = read_first_value(rest);
 
+    // `$NAME` is a variable, but a hash such as `$6$salt$…` has further dollar signs.
     let is_variable = value.rfind('$') == Some(0);
     let is_public = is_variable || is_switch_or_empty(value) || NO_PASSWORDS.iter().any(|other| name.contains(other));
     (!is_public).then_some(value)
@@ -154,14 +158,16 @@ fn replaces_value_by_secret(text: &TextDiff, mask: &Mask) -> bool {
     let after = mask.apply(&text.after);
     let old_lines = subtract_lines(&before, &after);
     let replaces_at = |line: &str, at: usize| {
+        // `start` is the text before the new secret, such as `password=`.
         let (start, rest) = line.split_at(at);
         let start = start.trim_end_matches(QUOTES);
         let placeholder = rest.split_inclusive('›').next().unwrap_or(rest);
 
-        // Without a name before the secret, any removed line would match.
-        let has_position = !start.is_empty() || is_only_placeholders(&after) && !before.contains(placeholder);
+        // With an empty `start`, any removed line would match. That is right only if the file has nothing but secrets.
+        let can_match_lines = !start.is_empty() || (is_only_placeholders(&after) && !before.contains(placeholder));
         let mut old_values = old_lines.iter().filter_map(|old| old.strip_prefix(start));
-        has_position && old_values.any(|old| !old.contains(placeholder) && !is_switch_or_empty(read_first_value(old)))
+        can_match_lines
+            && old_values.any(|old| !old.contains(placeholder) && !is_switch_or_empty(read_first_value(old)))
     };
     subtract_lines(&after, &before).iter().any(|line| line.match_indices('‹').any(|(at, _)| replaces_at(line, at)))
 }

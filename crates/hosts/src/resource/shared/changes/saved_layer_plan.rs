@@ -1,4 +1,5 @@
-//! A Terraform layer: the only resource that is not on the node. Applying its saved plan removes the difference.
+//! A Terraform layer, which is one deployment of a folder of Terraform code. It is the only resource that is not on the node:
+//! the control machine, where suil runs, applies its saved plan.
 
 use crate::resource::shared::{AttributeDiff, OperationAction, OperationVerb, ResourceChange, ResourceDiff, Undo};
 use suil_base::core::PlainValue;
@@ -65,7 +66,9 @@ pub fn build_layer_change(name: &str, plan: &PlainValue) -> Option<ResourceChang
     let summary = if actions.is_empty() { "outputs to change".to_owned() } else { Vec::from_iter(counts).join(", ") };
 
     let has_only = |names: [&str; 2]| !actions.is_empty() && actions.iter().all(|name| names.contains(name));
-    let verb = match (has_only(["add", "import"]), has_only(["destroy", "forget"])) {
+    let only_creates = has_only(["add", "import"]);
+    let only_removes = has_only(["destroy", "forget"]);
+    let verb = match (only_creates, only_removes) {
         (true, _) => OperationVerb::Create,
         (_, true) => OperationVerb::Remove,
         _ => OperationVerb::Change,
@@ -107,7 +110,7 @@ mod tests {
     use crate::resource::shared::OperationVerb;
     use suil_base::core::PlainValue;
 
-    fn of(yaml: &str) -> Option<(String, OperationVerb, Vec<String>)> {
+    fn describe_change(yaml: &str) -> Option<(String, OperationVerb, Vec<String>)> {
         let change = build_layer_change("kiln/harbor", &PlainValue::from_yaml(yaml).expect("yaml"))?;
         let side = |side: Option<String>| side.unwrap_or_default();
         let rows = change.diff.attributes.into_iter().map(|a| [a.name, side(a.before), side(a.after)].join("|"));
@@ -116,9 +119,11 @@ mod tests {
 
     #[test]
     fn a_plan_is_told_by_its_counts_and_its_addresses() {
-        let (title, verb, rows) = of("plan: abc\nchanges: [{address: a.b, action: add}, {address: a.c, action: add}, \
+        let (title, verb, rows) = describe_change(
+            "plan: abc\nchanges: [{address: a.b, action: add}, {address: a.c, action: add}, \
              {address: a.d, action: replace, because: input}, {address: a.e, action: change, because: input}]\n\
-             outputs: [{output: o, action: change}]")
+             outputs: [{output: o, action: change}]",
+        )
         .expect("a change");
         assert_eq!(title, "apply kiln/harbor: 2 to add, 1 to change, 1 to replace");
         assert_eq!(verb, OperationVerb::Change);
@@ -136,11 +141,13 @@ mod tests {
 
     #[test]
     fn the_verb_is_that_of_all_actions() {
-        let verb = |actions: &str| of(&format!("plan: x\nchanges: [{actions}]")).map(|(title, verb, _)| (title, verb));
+        let verb = |actions: &str| {
+            describe_change(&format!("plan: x\nchanges: [{actions}]")).map(|(title, verb, _)| (title, verb))
+        };
         let title = |words: &str| format!("apply kiln/harbor: {words}");
         assert_eq!(verb("{address: a, action: add}"), Some((title("1 to add"), OperationVerb::Create)));
         assert_eq!(verb("{address: a, action: destroy}"), Some((title("1 to destroy"), OperationVerb::Remove)));
         assert_eq!(verb(""), Some((title("outputs to change"), OperationVerb::Change)));
-        assert_eq!(of("clean: true"), None);
+        assert_eq!(describe_change("clean: true"), None);
     }
 }

@@ -18,9 +18,9 @@ pub struct ServiceGuard {
     pub is_new: bool,
     /// True if the process continues and only reads its files again.
     pub is_reload: bool,
-    /// How long it must stay up. `None`: the time of the node.
+    /// How long suil watches the service after the change, during which it must stay up. `None`: the node's default.
     pub watch_time: Option<Duration>,
-    /// With it, the watch lasts until the service is ready. A rollback is still watched for `watch_time`.
+    /// If set, suil watches the service until this condition holds instead. After a rollback, it still uses `watch_time`.
     pub ready: Option<ServiceReadiness>,
 }
 

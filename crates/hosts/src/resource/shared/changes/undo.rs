@@ -1,4 +1,6 @@
-//! How a change is undone: the state that the node saves in its journal first, and what cannot return.
+//! How a change is undone: the state that the node saves first, and what cannot return.
+//!
+//! The node saves states in its *journal*. A *rollback* restores them automatically when a run fails, and `suil undo` on request.
 
 use super::originals::LARGEST;
 use crate::resource::shared::{
@@ -10,7 +12,8 @@ use crate::resource::shared::{
 pub enum UndoRule {
     /// The node saves these states of the resource with this name.
     Saves(fn(name: &str) -> Vec<NodeState>),
-    /// Each change says it in [`ResourceChange::undo`]. A change that does not cannot be undone, for this reason.
+    /// Each change describes its own undo in [`ResourceChange::undo`]. The text is the reason why a change without one cannot
+    /// be undone.
     ByChange(&'static str),
     /// It leaves nothing on the node.
     Needless,
@@ -23,7 +26,7 @@ impl UndoRule {
     pub const BY_CHANGE: UndoRule = UndoRule::ByChange("its earlier state is not known");
 }
 
-/// How one change is undone. A failed operation, a failed service, the access guard and `suil undo` all use it.
+/// How one change is undone. It is used after a failed operation, service or test of the login, and by `suil undo`.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Undo {
     /// The states that the node saves before the change. They are restored in reverse order.
@@ -61,19 +64,20 @@ pub enum NodeState {
     Unit(String),
     /// The units that new packages bring.
     NewUnits,
-    /// The installed version of a package. It is never restored, but the pins stay if it has changed.
+    /// The installed version of a package. It is never restored. If it has changed, the files that pin versions stay too.
     Version(String),
-    /// A type of `collector/undo/states.sh`, and its key.
+    /// Any other state: its type in `collector/undo/states.sh`, such as `sysctl`, and its key, such as the parameter's path.
     Value(&'static str, String),
 }
 
 /// How the node copies a file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum FileCopy {
+    /// The plan knows that the file is small enough.
     Small,
     /// The node checks its size first.
     Unknown,
-    /// The copy is removed with the session.
+    /// The data wants no lasting copy, so it is removed when suil's session ends.
     Private,
 }
 
@@ -106,8 +110,8 @@ pub enum UndoLimit {
     Unsaved(String),
     /// The module forbids an undo.
     Final(String),
-    /// It depends on the `final` operation with this id and title. The title is `None` if that operation may still be skipped;
-    /// the plan then marks only that operation.
+    /// It depends on the operation with this id and title, whose attribute `final` forbids an undo. The title is `None` if that
+    /// operation may still be skipped; the plan then marks only that operation.
     Follows(usize, Option<String>),
 }
 
@@ -170,7 +174,7 @@ impl Undo {
         Undo { stays: vec![(thing, why)], ..Undo::default() }
     }
 
-    /// For a change that leaves nothing to undo.
+    /// For a change that leaves nothing to undo. Its empty script tells it from `Undo::default()`, which means "not described".
     pub fn needless() -> Undo {
         Undo::runs(String::new())
     }
@@ -231,7 +235,8 @@ impl Undo {
     }
 }
 
-/// Completes the undo of a change by the rules of its kind. A change without a resource comes from `deploy()`.
+/// Completes the undo of a change by the rules of its kind. A change without a resource comes from a module's function
+/// `deploy()`.
 pub fn complete_undo(change: &mut ResourceChange, resource: Option<&dyn Resource>) {
     let mut undo = Undo::saves(change.replaces.iter().filter_map(NodeState::from_file));
     undo.join(std::mem::take(&mut change.undo));
@@ -260,6 +265,7 @@ pub fn complete_undo(change: &mut ResourceChange, resource: Option<&dyn Resource
 
 /// True if the resource is the account of `user`, one of its keys or groups, or its sudo rule.
 pub fn is_part_of_login(resource: &ResourceId, user: &str, is_member: impl Fn(&str) -> bool) -> bool {
+    // The name of a key is `USER: KEY`.
     let is_own = resource.name().split(": ").next() == Some(user);
     match resource.kind() {
         "user" | "authorized_key" | "sudoer" => is_own,

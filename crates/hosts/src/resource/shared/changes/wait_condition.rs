@@ -1,4 +1,4 @@
-//! A probe, and how long to wait for it.
+//! A condition on a node (a *probe*, such as a listening port), and how long to wait for it.
 
 use crate::resource::shared::{Attributes, Probe};
 use std::time::Duration;

@@ -96,7 +96,9 @@ impl<T: Choice> AttributeValue for T {
     }
 }
 
-/// Attributes that are the wanted state as they are. `#[derive(Wanted)]` leaves out `None`, `false` and empty lists, except within `Some`.
+/// Turns attributes into the *wanted state*: a mapping for tests, for JSON output, and to compare two declarations.
+///
+/// `#[derive(Wanted)]` leaves out `None`, `false` and empty lists, but keeps `Some(false)`.
 pub trait Wanted {
     fn add_wanted(&self, wanted: &mut PlainValue);
 
@@ -182,8 +184,8 @@ pub fn to_digest(text: &str) -> String {
     format!("sha256:{}", digest::sha256(text.as_bytes()))
 }
 
-/// An optional text that the field of the same name in the fact `F` must equal. A struct with `#[attribute(fact = F)]` has the method
-/// `list_plain`, which returns them.
+/// An optional text attribute that is simply compared with the field of the same name in the node's answer `F`, such as the
+/// `shell` of a user. A struct with `#[attribute(fact = F)]` gets the method `list_plain`, which returns all such attributes.
 pub struct PlainAttribute<'a, F> {
     pub name: &'static str,
     pub wanted: Option<&'a str>,

@@ -66,6 +66,7 @@ impl Attribute {
 
     /// Joins tables while compiling. `N` is their [`Attribute::count`].
     pub const fn join<const N: usize>(tables: &[&[Attribute]]) -> [Attribute; N] {
+        // A `const fn` has no iterators. The array starts with copies of any attribute, and each table overwrites its part.
         let mut joined = [tables[0][0]; N];
         let (mut rest, mut start) = (tables, 0);
         while let [table, others @ ..] = rest {

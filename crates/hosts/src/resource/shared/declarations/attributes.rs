@@ -26,6 +26,7 @@ fn read_final_reason(given: &GivenAttribute<'_>) -> Result<String, Problem> {
 #[derive(Clone, Debug)]
 pub struct CommonAttributes {
     pub name: String,
+    /// The file, line and column of its declaration.
     pub place: Option<Place>,
     pub needs: Vec<ResourceId>,
     /// The attribute `final`: why an undo must not take its changes back.
@@ -34,7 +35,7 @@ pub struct CommonAttributes {
 }
 
 impl CommonAttributes {
-    /// For a resource that only a prune builds.
+    /// For a resource that the data does not declare, such as a removal that `--prune` builds.
     pub fn without_declaration(kind: &'static str, name: &str) -> CommonAttributes {
         CommonAttributes::new(ResourceDeclaration::new(kind, name, PlainValue::map()), None)
     }
@@ -146,7 +147,7 @@ impl<'a> ResourceAttributes<'a> {
     /// Returns a text of `key` without its last line break.
     ///
     /// # Errors
-    /// It contains another one. For systemd, a carriage return ends a line, too.
+    /// It contains a further line break. For systemd, a carriage return ends a line, too.
     pub fn check_line(&self, key: &str, text: &str) -> Result<String, Problem> {
         let text = text.strip_suffix('\n').unwrap_or(text);
         match text.contains(['\n', '\r']) {
@@ -155,7 +156,7 @@ impl<'a> ResourceAttributes<'a> {
         }
     }
 
-    /// Checks that `path` is absolute and clean; returns it without a slash at the end.
+    /// Checks that `path` is absolute and clean; returns it without a slash at the end. `what` names it in the message.
     ///
     /// # Errors
     /// The path is relative, or contains `.`, `..` or a NUL byte.
@@ -189,7 +190,9 @@ impl<'a> ResourceAttributes<'a> {
 
     fn declaration(&self) -> ResourceDeclaration {
         let is_given = |(key, value): &(&String, &PlainValue)| {
-            !value.is_null() && (self.content.is_none() || !["content", "source", "template"].contains(&key.as_str()))
+            let is_read_into_content =
+                self.content.is_some() && ["content", "source", "template"].contains(&key.as_str());
+            !value.is_null() && !is_read_into_content
         };
         let given = self.values.as_map().into_iter().flatten().filter(is_given);
         ResourceDeclaration {

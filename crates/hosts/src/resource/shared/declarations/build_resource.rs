@@ -57,7 +57,7 @@ pub fn build_declared(declaration: &ResourceDeclaration, place: Option<Place>) -
     build(&ResourceAttributes { kind, name, values: attributes, content, secrets, place })
 }
 
-/// Returns the resource as it must be if these parts are secret too.
+/// Builds the resource again with these further parts marked as secret, so that its kind can keep them private.
 pub fn add_secret_parts(resource: &Arc<dyn Resource>, parts: &SecretParts) -> Arc<dyn Resource> {
     let declaration = resource.declaration();
     let secrets = declaration.secrets.join(parts);
@@ -65,7 +65,7 @@ pub fn add_secret_parts(resource: &Arc<dyn Resource>, parts: &SecretParts) -> Ar
         return resource.clone();
     }
 
-    // No kind rejects a declaration because of its secrets. The review judges those that cannot be hidden.
+    // This does not fail, because no kind rejects a declaration for its secrets. The plan reports those that cannot be hidden.
     build_declared(&ResourceDeclaration { secrets, ..declaration.clone() }, resource.place())
         .unwrap_or_else(|_| resource.clone())
 }
@@ -204,7 +204,7 @@ mod tests {
         }
     }
 
-    /// D03: a mode is always octal, however it is written.
+    /// A mode is always octal.
     #[test]
     fn a_mode_is_the_same_however_it_is_written() {
         for mode in ["0644", "644", "0o644"] {

@@ -1,4 +1,4 @@
-//! A content that the control machine downloads for a node.
+//! A content that the control machine, on which suil runs, downloads for a node.
 
 /// A download by the control machine, for nodes that cannot reach the server. suil uploads the file.
 #[derive(Clone, PartialEq, Eq)]

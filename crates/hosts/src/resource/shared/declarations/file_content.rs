@@ -10,7 +10,7 @@ use suil_base::core::digest;
 #[derive(Clone, PartialEq, Eq)]
 pub enum FileContent {
     Bytes(ContentBytes),
-    /// A file of the control machine. It is streamed, never read into memory as a whole.
+    /// A file of the control machine, on which suil runs. It is streamed, never read into memory as a whole.
     File {
         path: PathBuf,
         size: u64,
@@ -62,14 +62,14 @@ impl<T: Into<Vec<u8>>> From<T> for ContentBytes {
     }
 }
 
-const SMALLEST_SHARED: usize = 16 << 10;
-const MOST_SHARED: usize = 8;
+const SMALLEST_SHARED_SIZE: usize = 16 << 10;
+const MOST_RECENT_CONTENTS: usize = 8;
 
 /// Returns a recent content with the same bytes, if there is one. A large file, such as a list of all nodes, is rendered once
 /// for each node, but should be kept and hashed only once.
 fn share_equal_content(content: Arc<HashedBytes>) -> Arc<HashedBytes> {
     static RECENT: Mutex<Vec<Weak<HashedBytes>>> = Mutex::new(Vec::new());
-    if content.bytes.len() < SMALLEST_SHARED {
+    if content.bytes.len() < SMALLEST_SHARED_SIZE {
         return content;
     }
 
@@ -79,7 +79,7 @@ fn share_equal_content(content: Arc<HashedBytes>) -> Arc<HashedBytes> {
     }
 
     recent.insert(0, Arc::downgrade(&content));
-    recent.truncate(MOST_SHARED);
+    recent.truncate(MOST_RECENT_CONTENTS);
     content
 }
 

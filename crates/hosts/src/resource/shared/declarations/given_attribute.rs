@@ -16,7 +16,7 @@ pub struct GivenAttribute<'a> {
 type ReadValue<T> = fn(&GivenAttribute<'_>) -> Result<T, Problem>;
 
 impl ResourceAttributes<'_> {
-    /// `None` (as in Starlark) counts as missing.
+    /// Returns `None` if the attribute is omitted, or if module code has set it to `None`.
     pub fn read_optional<T>(&self, key: &'static str, read: ReadValue<T>) -> Result<Option<T>, Problem> {
         let value = self.values.get(key).filter(|value| !value.is_null());
         value.map(|value| read(&GivenAttribute { from: self, key, value })).transpose()
@@ -32,7 +32,10 @@ impl ResourceAttributes<'_> {
             return Ok(value);
         }
 
+        // Without a default value, an omitted list is empty, and any other attribute is required.
         let AttributeDefault::Value(yaml) = default else { return T::EMPTY.ok_or_else(|| self.missing_problem(key)) };
+
+        // The default is text in YAML. It gets its type, and is then read as if the user had written it.
         let value = match T::TYPE {
             AttributeType::Flag => PlainValue::from(yaml == "yes"),
             AttributeType::Number => yaml.parse::<i64>().ok().into(),

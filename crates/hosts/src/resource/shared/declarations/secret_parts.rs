@@ -43,7 +43,8 @@ impl SecretParts {
         SecretParts { shares_file_with_secret: true, has_declared_access, ..SecretParts::default() }
     }
 
-    /// The parts in which `declaration` differs from the same declaration with other secrets.
+    /// `other` is the same declaration, computed with other values in place of the secrets. So each part that differs is made
+    /// from a secret.
     pub fn from_difference(declaration: &ResourceDeclaration, other: &ResourceDeclaration) -> SecretParts {
         let differs = |attribute: &str, item: Option<&str>, value: &PlainValue| {
             other.attributes.get(attribute).and_then(|whole| find_item(whole, item)) != Some(value)
@@ -83,10 +84,12 @@ impl SecretParts {
         }
     }
 
+    /// True if the declaration itself has no secret, whatever other resources write into its file.
     pub fn is_empty(&self) -> bool {
         self.values.is_empty() && !self.has_private_key
     }
 
+    /// True for a secret from the data. A private key in plain text is not one.
     pub fn has_secret_of_data(&self) -> bool {
         !self.values.is_empty()
     }
@@ -97,7 +100,9 @@ impl SecretParts {
 
     /// `item` is a key of a mapping, or an index of a list. A single text counts as a list of one.
     pub fn has_item(&self, attribute: &str, item: &str) -> bool {
-        self.values.iter().any(|(known, own)| known == attribute && own.as_deref().is_none_or(|own| own == item))
+        self.values.iter().any(|(known, secret_item)| {
+            known == attribute && secret_item.as_deref().is_none_or(|secret_item| secret_item == item)
+        })
     }
 
     /// For a file or an edit: true if a secret becomes a part of the file's text.
@@ -107,7 +112,8 @@ impl SecretParts {
 
     /// The mode of a new file that has none in the data.
     pub fn choose_file_mode(&self, has_group: bool) -> u32 {
-        match (self.is_written() || self.shares_file_with_secret, has_group) {
+        let has_secret = self.is_written() || self.shares_file_with_secret;
+        match (has_secret, has_group) {
             (false, _) => 0o644,
             (true, true) => 0o640,
             (true, false) => 0o600,

@@ -11,12 +11,13 @@ pub use super::fact_protocol::{build_request_script, parse_facts, take_answer_re
 
 /// A request to a node: `path /etc/motd <sha256>`, `package nginx`, … Functions in `collector/` answer
 /// it: one function for each kind, which gets all requests of that kind together.
+///
+/// Two requests are equal if `kind` and `args` are, whatever the other fields say.
 #[derive(Clone, Debug)]
 pub struct FactRequest {
     pub kind: &'static str,
     pub args: Vec<String>,
-    /// The part of the script in which the node answers. Two requests are equal if `kind` and `args` are, whatever the other
-    /// fields say.
+    /// The node answers in three turns: scripts of suil's stock modules, the functions of `collector/`, and then other scripts.
     pub(super) turn: FactTurn,
     /// False after [`FactRequest::outside_state`].
     pub(crate) is_state: bool,
@@ -40,6 +41,7 @@ impl FactRequest {
         FactRequest { is_state: false, ..self }
     }
 
+    /// True if the node runs a script of a module to answer it, and not only a function of `collector/`.
     pub fn is_script(&self) -> bool {
         self.turn != FactTurn::Collectors
     }
@@ -96,14 +98,13 @@ pub enum FactAnswer {
 #[derive(Clone, Debug, Default)]
 pub struct Facts {
     pub answers: BTreeMap<FactRequest, FactAnswer>,
-    /// The operating system family from the probe, such as `debian` or `redhat`. It decides which tools a resource
-    /// uses.
+    /// The family of the node's operating system, such as `debian` or `redhat`. It decides which tools a resource uses.
     pub family: String,
     /// The user that suil logs in as.
     pub ssh_user: String,
-    /// The environment of the node, which chooses the key for the digests in its memory.
+    /// The environment that the node belongs to, such as `production`. It chooses the key for the digests that the node stores.
     pub environment: Option<std::sync::Arc<str>>,
-    /// The secrets of the run. An answer in the place of a secret may be another secret.
+    /// The secrets of the run. Where the data wants a secret, the node's present value may be an earlier one.
     pub secrets: suil_base::core::Mask,
     pub memory_cache: crate::resource::shared::node_memory::MemoryCache,
     /// True if a time limit has ended the reading.
@@ -206,8 +207,10 @@ impl Facts {
         }
     }
 
-    /// Changes every answer of `kind` whose first argument is `subject`, for [`crate::resource::shared::Resource::simulate`].
+    /// Changes every answer of `kind` whose first argument is `subject`. Unlike [`Facts::simulate_each`], `change` gets the raw
+    /// answer, even an unknown one, with the arguments of its request.
     pub fn update(&mut self, kind: &'static str, subject: &str, mut change: impl FnMut(&[String], &mut FactAnswer)) {
+        // Requests are sorted by kind and arguments, so those about one subject are neighbours.
         let later = self.answers.range_mut(FactRequest::new(kind, [subject])..);
         for (request, answer) in later.take_while(|(request, _)| request.is_about(kind, subject)) {
             change(&request.args, answer);

@@ -89,10 +89,11 @@ impl FieldReader<'_> {
         })
     }
 
-    /// For an enum: returns the index of the first variant whose selecting fields, such as `state=present`, the answer has. If
-    /// none fits, the fault is noted for the nearest variant.
+    /// Chooses the variant of an enum, and returns its index. `forms` has the fields and values that select each variant, such as
+    /// `state=present`. If none fits, the fault is noted for the first variant that the answer does not contradict.
     pub fn choose_form(&mut self, forms: &[&[(&'static str, &str)]]) -> usize {
         let fields = self.fields;
+        // `None` if the answer lacks the field.
         let agrees = |(name, value): &(&str, &str)| fields.bytes(name).map(|found| found == value.as_bytes());
         if let Some(number) = forms.iter().position(|form| form.iter().all(|field| agrees(field) == Some(true))) {
             return number;

@@ -23,10 +23,11 @@ const MOST_REQUESTS: usize = 500;
 /// The length of unexpected output that is quoted if an answer is missing.
 const LONGEST_QUOTE: usize = 200;
 
-/// The parts of the script, in the order of their answers.
+/// The parts of the script, in the order of their answers. *Collectors* are the functions that read the node by themselves. The
+/// other requests run a script of a module, such as the `unless` of a command.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub(super) enum FactTurn {
-    /// These run at the same time as the collectors.
+    /// The scripts of suil's own modules. They run at the same time as the collectors.
     StockScripts,
     Collectors,
     /// These run alone: `pgrep -f nginx` would find the collectors, and `zypper` would wait for their lock.
@@ -65,8 +66,8 @@ pub fn build_request_script(requests: &[FactRequest]) -> String {
         return stock + &collectors + &others;
     }
 
-    // The pipe holds the answers of the collectors back. The scripts must not write to it: if a program that they ask
-    // started a daemon, `cat` would never end.
+    // Both sides of the pipe run at once. The answers of the collectors wait in it until the stock scripts have printed
+    // theirs. The scripts are on the reading side: a daemon that they start would keep the pipe open, and `cat` would never end.
     format!("{{\n{collectors}}} | {{\n(\n{stock}) </dev/null\ncat\n}}\n{others}")
 }
 
@@ -87,7 +88,7 @@ pub fn parse_facts(requests: &[FactRequest], output: &[u8]) -> Facts {
     facts
 }
 
-/// Removes the records of `suil_answer` from the output of a script, and returns those that are whole.
+/// Removes the records with `answer` in place of the ID from the output of a script, and returns those that are valid.
 pub fn take_answer_records(output: &mut Vec<u8>) -> Vec<FactFields> {
     const START: &[u8] = b">answer\0";
     const END: &[u8] = b"\0.\0";
@@ -132,7 +133,7 @@ fn shorten_text(text: &str) -> String {
     text.chars().map(|c| if c.is_control() { ' ' } else { c }).take(LONGEST_QUOTE).collect()
 }
 
-/// Returns the answers by the numbers of their requests, and the output between the records.
+/// Returns the answers to `count` requests by their numbers, and the *noise*: the output between the records.
 fn read_records(count: usize, output: &[u8]) -> (BTreeMap<usize, FactAnswer>, Vec<u8>) {
     // The output may have been cut within the last token, so text after the last NUL is no token.
     let mut tokens = output.split(|byte| *byte == 0);
@@ -181,8 +182,8 @@ fn parse_record_start(token: &[u8], count: usize) -> Option<(&[u8], usize)> {
 
 /// The end of a field's name: the first `=`, `:` or `#` after a word.
 fn find_name_end(token: &[u8]) -> Option<usize> {
-    let word = |byte: &u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || *byte == b'_';
-    let end = token.iter().position(|byte| !word(byte))?;
+    let is_in_name = |byte: &u8| byte.is_ascii_lowercase() || byte.is_ascii_digit() || *byte == b'_';
+    let end = token.iter().position(|byte| !is_in_name(byte))?;
     (end > 0 && matches!(token.get(end), Some(b'=' | b':' | b'#'))).then_some(end)
 }
 
@@ -192,11 +193,11 @@ fn parse_field(fields: &mut FactFields, token: &[u8]) -> Result<(), String> {
     let (name, rest) = token.split_at_checked(end).ok_or_else(garbled)?;
     let (form, value) = rest.split_first().ok_or_else(garbled)?;
     let name = std::str::from_utf8(name).map_err(|_| garbled())?;
-    let squeezed = || value.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect::<Vec<u8>>();
+    let without_whitespace = || value.iter().copied().filter(|byte| !byte.is_ascii_whitespace()).collect::<Vec<u8>>();
     let value = match form {
         b'=' => value.to_vec(),
-        b':' => base64::engine::general_purpose::STANDARD.decode(squeezed()).map_err(|_| garbled())?,
-        _ => hex::decode(squeezed()).map_err(|_| garbled())?,
+        b':' => base64::engine::general_purpose::STANDARD.decode(without_whitespace()).map_err(|_| garbled())?,
+        _ => hex::decode(without_whitespace()).map_err(|_| garbled())?,
     };
     fields.set(name, value);
     Ok(())

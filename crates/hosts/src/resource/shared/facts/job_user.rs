@@ -43,6 +43,7 @@ pub fn check_job_user(job: &dyn Resource, user: &str, facts: &Facts, effects: &P
 pub fn list_crontab_users(crontab: &str) -> Vec<String> {
     let find_user = |line: &str| {
         let line = line.trim_start();
+        // A schedule is a word such as `@daily`, or five fields. Any other line is a comment or a variable.
         let schedule_words = match line.chars().next()? {
             '@' => 1,
             '*' | '0'..='9' => 5,

@@ -6,7 +6,8 @@ use suil_base::core::Problem;
 /// The program that writes the node's list of managed resources.
 pub const LIST_TOOL: &str = "awk";
 
-/// Whether a node has a program. If a test omits the field, the program counts as installed.
+/// Whether a node has a program. `Installed` comes first, because the facts of a test get the first variant if they
+/// omit the field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Choice)]
 pub enum ToolState {
     #[choice(word = "yes")]
@@ -34,7 +35,7 @@ pub fn lacks_tool(facts: &Facts, name: &str) -> bool {
     facts.read(&request_tool(name)).is_ok_and(|tool: ToolFact| tool.found == ToolState::Missing)
 }
 
-/// Checks the programs of a resource that changes. Returns a note if a package of the plan must bring one.
+/// Checks the programs of a resource that changes. Returns a line for the plan if an earlier package must bring one.
 ///
 /// # Errors
 /// The node lacks a program.

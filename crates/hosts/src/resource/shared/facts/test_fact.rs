@@ -23,7 +23,7 @@ impl TestFact {
         self.status == "0"
     }
 
-    /// False also if the answer is unknown.
+    /// Looks up the answer to `request`, and calls [`TestFact::has_passed`]. False also if the answer is unknown.
     pub fn is_passed(facts: &Facts, request: &FactRequest) -> bool {
         facts.read(request).is_ok_and(|test: TestFact| test.has_passed())
     }

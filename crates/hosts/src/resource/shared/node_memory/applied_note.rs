@@ -1,5 +1,8 @@
 //! A note records which run last changed a resource or its declaration, and the content that the run gave a file. With the
-//! notes, suil recognises edits by hand and plans from an outdated checkout.
+//! notes, suil recognises edits by hand, and notices when a plan comes from an outdated checkout.
+//!
+//! The node stores the notes. A plain digest of a secret could be guessed, so whatever has a secret gets a *keyed* digest: an
+//! HMAC with the workspace's digest key.
 
 use super::MemoryEntry;
 use crate::resource::shared::path::{PATH_FACT, PathDigest};
@@ -14,13 +17,14 @@ const DIGITS: usize = 16;
 /// A note stays after its resource has left the data, because an outdated checkout would bring the resource back.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct AppliedNote {
-    /// The key of the run.
+    /// The random word that identifies the run.
     pub run: String,
-    /// The beginning of the sha256. For a content with a secret, it is `KEY:HMAC`, where KEY identifies the digest key of the
-    /// workspace. The node never gets that key.
+    /// The beginning of the content's sha256. For a content with a secret, it is `KEY:HMAC`, where KEY identifies the digest
+    /// key. The node never gets that key.
     pub digest: Option<String>,
     /// The digest of the declaration, for as long as the data has the subject.
     pub declared: Option<String>,
+    /// What the note is about: `path /etc/motd`, or the kind and name of a resource.
     pub subject: String,
 }
 
@@ -54,7 +58,7 @@ fn shorten_digest(digest: &str) -> String {
     digest.chars().take(DIGITS).collect()
 }
 
-/// The digest key for the node, if a later run can have it too.
+/// The digest key for the node, if a later run can have it too. That is so for a *sealed* key, which is stored encrypted.
 pub(super) fn find_lasting_key(facts: &Facts) -> Option<DigestKey> {
     let own_key = secret_digest::find_environment_key(facts.environment.as_deref());
     Some(own_key.unwrap_or_else(|| secret_digest::key().clone())).filter(|key| key.sealed().is_some())
@@ -76,7 +80,8 @@ fn hash_attributes(attributes: &PlainValue) -> String {
     digest::sha256(&serde_json::to_vec(attributes).unwrap_or_default())
 }
 
-/// Without a digest key, a declaration with a secret only tells whether the resource is wanted.
+/// The digest of a declaration. If it has a secret and there is no digest key, the result is only `true` or `false`: whether
+/// the resource should exist.
 pub fn digest_declaration(resource: &dyn Resource, has_secret: bool, facts: &Facts) -> String {
     let sha256 = hash_attributes(&resource.declaration().attributes);
 
@@ -107,7 +112,7 @@ impl MemoryEntry for AppliedNote {
 }
 
 impl AppliedNote {
-    /// True if the run has put a secret into the subject. Only then it has a keyed digest, or a word in place of one.
+    /// True if the run has put a secret into the subject. Only then does the note have a keyed digest, or `true` or `false`.
     pub fn has_secret(&self) -> bool {
         self.digest.iter().chain(&self.declared).any(|digest| digest.contains(':') || digest.parse::<bool>().is_ok())
     }
@@ -128,9 +133,11 @@ impl WantedContent {
         let mut contents = Vec::new();
         for request in resource.requests().into_iter().filter(|request| request.kind == PATH_FACT) {
             let [path, detail] = request.args.as_slice() else { continue };
+            // `detail` is the wanted sha256, with or without `=` before it, or a single sign if no content is wanted.
             let sha256 = detail.trim_start_matches('=');
+            let is_sha256 = sha256.len() > DIGITS;
 
-            if sha256.len() > DIGITS {
+            if is_sha256 {
                 let is_in_place = PathDigest::find(facts, &request).as_deref() == Some(sha256);
                 contents.push(WantedContent { path: path.clone(), sha256: sha256.to_owned(), is_in_place });
             }
@@ -140,7 +147,8 @@ impl WantedContent {
 
     /// The digest for its note. A content with a secret gets none if the workspace has no digest key.
     pub fn build_digest(&self, resource: &dyn Resource, facts: &Facts, mask: &Mask) -> Option<String> {
-        let has_secret = secret_digest::restate(&self.sha256, &DigestForm::Hidden).is_some()
+        let is_marked_as_secret = secret_digest::restate(&self.sha256, &DigestForm::Hidden).is_some();
+        let has_secret = is_marked_as_secret
             || mask.has_secrets() && resource.hashed_contents().iter().any(|content| mask.is_in(content));
 
         if has_secret { build_keyed_digest(&self.sha256, facts) } else { Some(shorten_digest(&self.sha256)) }

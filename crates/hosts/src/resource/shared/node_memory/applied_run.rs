@@ -1,4 +1,4 @@
-//! An apply as its node remembers it. Readers ignore keys that they do not know.
+//! An apply as its node remembers it. Readers ignore JSON fields that they do not know.
 
 use super::{JsonEntry, MemoryEntry};
 use crate::resource::shared::ResourceId;
@@ -15,11 +15,11 @@ pub struct AppliedRun {
     pub number: u64,
     /// A random word by which other entries refer to it.
     pub key: String,
-    /// The id of its record. Empty if an idle node was finished before the record began.
+    /// The name of its record in `.runs/`. Empty if the node needed no change, and was done before that record was begun.
     pub id: String,
     /// In seconds since 1970.
     pub started: i64,
-    /// `anna@desk: suil apply --role web`
+    /// Who has run which command: `anna@desk: suil apply --role web`
     pub purpose: String,
     pub node: String,
     pub result: ApplyResult,
@@ -27,13 +27,14 @@ pub struct AppliedRun {
     pub modules: Vec<String>,
     /// True if it has left resources for a later `--prune`.
     pub has_leftovers: bool,
-    /// The keys and sudo rules that a release before 0.3.0 has left in force, and that wait for `--prune`. `None` in the runs of those
-    /// releases, and until a run has compared the list with all of the data.
+    /// The SSH keys and sudo rules that left the data under a release before 0.3.0, and still wait for `--prune`.
+    /// `None` in the runs of those releases, and until a run has compared the node's managed resources with all of the
+    /// data.
     pub old_rights: Option<Vec<ResourceId>>,
     /// True if it was the first installation of a role on the node.
     pub installs_role: bool,
-    /// The digests of the optional data layers that the node has read, by their paths. A layer that has disappeared stays here
-    /// until the loss is settled.
+    /// The digests of the optional YAML files that were part of the node's data, by their paths. A file that has disappeared
+    /// stays here for as long as plans must warn of its loss.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub layers: BTreeMap<String, String>,
     pub workspace: WorkspaceIdentity,
@@ -51,7 +52,7 @@ pub enum ApplyResult {
     Unfinished,
 }
 
-/// The marks by which two clones recognise that they are one workspace.
+/// The values by which two clones recognise that they are one workspace.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct WorkspaceIdentity {
@@ -69,9 +70,10 @@ pub struct WorkspaceIdentity {
     pub mark: Option<String>,
 }
 
-/// The mark of a run that `suil undo` has taken back.
+/// The entry for a run that `suil undo` has taken back.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UndoMark {
+    /// The [`AppliedRun::key`] of that run.
     pub key: String,
 }
 
@@ -117,8 +119,9 @@ impl AppliedRun {
 }
 
 impl WorkspaceIdentity {
-    /// Returns `None` if it cannot be decided. A common history proves nothing, because a fork has it too.
+    /// True if both are one workspace; `None` if that cannot be decided.
     pub fn is_same(&self, other: &WorkspaceIdentity) -> Option<bool> {
+        // `None` unless both have the value.
         let compare = |one: &Option<String>, two: &Option<String>| Some(one.as_ref()? == two.as_ref()?);
 
         if self.clone == other.clone {
@@ -130,6 +133,7 @@ impl WorkspaceIdentity {
         } else if self.mark != other.mark {
             Some(false)
         } else {
+            // Another history proves another workspace. The same history proves nothing, because a fork has it too.
             compare(&self.root_commit, &other.root_commit).filter(|is_same| !is_same)
         }
     }

@@ -20,7 +20,7 @@ pub struct ManagedList(BTreeMap<ResourceId, ManagedOrigin>);
 
 impl ManagedList {
     pub(super) fn add(&mut self, id: ResourceId, origin: ManagedOrigin) {
-        // Under an earlier name of the node, the same resource may be listed as made. `Made` wins.
+        // Under an earlier name of the node, the same resource may be listed as made. `Made` wins, as the smaller variant.
         let known = self.0.entry(id).or_insert(origin);
         *known = origin.min(*known);
     }
@@ -47,8 +47,8 @@ impl ManagedList {
 
     /// True if suil created the file at `path`.
     pub fn has_made_path(&self, path: &str) -> bool {
-        let rules = path.strip_prefix("/etc/sudoers.d/").map(|name| ResourceId::new("sudoer", name));
-        rules.into_iter().chain([ResourceId::new("file", path)]).any(|id| self.is_made(&id))
+        let sudoer = path.strip_prefix("/etc/sudoers.d/").map(|name| ResourceId::new("sudoer", name));
+        sudoer.into_iter().chain([ResourceId::new("file", path)]).any(|id| self.is_made(&id))
     }
 
     pub fn is_made(&self, id: &ResourceId) -> bool {

@@ -1,5 +1,7 @@
 //! What a node remembers of earlier runs, as one value with a field for each kind of entry. Most entries are lines of "the
 //! list", the file in which the node also records the resources that suil manages.
+//!
+//! A run is *unproven* until the health checks after it have passed.
 
 use super::memory_entry::EntryLines;
 use super::{
@@ -28,22 +30,24 @@ pub struct NodeMemory {
     pub undone_values: Vec<StoredEntry<UndoneValues>>,
     pub undo_authors: Vec<StoredEntry<UndoAuthor>>,
     pub unfinished_undos: Vec<StoredEntry<UnfinishedUndo>>,
-    /// By subject, the oldest first. An undo or a new name of the node may leave several.
+    /// Which run has last changed each *subject*, such as `path /etc/motd`. The oldest note is first: an undo or a new
+    /// name of the node may leave several.
     pub notes: BTreeMap<String, Vec<StoredEntry<AppliedNote>>>,
-    /// By cause.
+    /// The declared triggers, such as `restart_on`, by the resource whose change causes them.
     pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
     pub pending_causes: Vec<StoredEntry<PendingCause>>,
     pub edits: Vec<StoredEntry<RememberedEdit>>,
     pub public_lines: Vec<StoredEntry<PublicLines>>,
     pub setup_commands: Vec<StoredEntry<SetupCommand>>,
-    /// An undo or a new name of the node may leave several.
+    /// The roles and modules of the node. An undo or a new name of the node may leave several entries.
     pub makeups: Vec<StoredEntry<NodeMakeup>>,
     /// An undo may leave several.
     pub environments: Vec<StoredEntry<NodeEnvironment>>,
 
-    /// `None` if the node cannot store them. Then, and after an error, a run uses their copy in `facts/`.
+    /// The restarts and commands that were triggered but have not run yet. `None` if the node cannot store them. Then, and after
+    /// an error, a run uses their copy in the workspace's `facts/`.
     pub pending_triggers: Result<Option<TriggersByModule>, String>,
-    /// The JSON of the unproven runs, by the key of each name that has any.
+    /// The JSON of the unproven runs, or why it cannot be read, by the [`build_node_key`] of each name of the node that has any.
     pub(super) unproven_runs: BTreeMap<String, Result<String, String>>,
     entry_lines: EntryLines,
 }
@@ -52,13 +56,14 @@ pub struct NodeMemory {
 pub enum ListState {
     /// A node that has no list yet counts as having an empty one.
     Readable,
-    /// The user has no folder for it.
+    /// The user that suil runs as has no folder for it.
     Unstorable,
     /// With the node's message.
     Unreadable(String),
 }
 
-/// The other names in the machine's list, each with its workspace. Older versions of suil do not record that.
+/// The other node names under which the same machine is managed, each with its workspace. Older versions of suil do not
+/// record that.
 pub type OtherNames = BTreeMap<String, Option<WorkspaceIdentity>>;
 
 impl NodeMemory {
@@ -66,6 +71,7 @@ impl NodeMemory {
     pub(super) fn from_lines(mut list: ManagedList) -> NodeMemory {
         let mut lines = EntryLines::default();
 
+        // The type of each field decides which lines `take` moves out of the list.
         let mut memory = NodeMemory {
             workspaces: lines.take(&mut list),
             runs: lines.take(&mut list),
@@ -109,6 +115,7 @@ impl NodeMemory {
 
     /// True if only releases before 0.3.0 have applied the node.
     pub fn is_of_older_release(&self) -> bool {
+        // Those releases do not write `old_rights`.
         !self.has_empty_list() && self.list_runs().all(|run| run.old_rights.is_none())
     }
 
@@ -116,7 +123,7 @@ impl NodeMemory {
         !self.entry_lines.is_empty()
     }
 
-    /// The origin of any line of the list, whether it is a resource or an entry.
+    /// Whether a line of the list is recorded as made or as found by suil. It may be a resource or an entry.
     pub fn find_origin(&self, line: &ResourceId) -> Option<ManagedOrigin> {
         self.managed.find_origin(line).or_else(|| self.entry_lines.find_origin(line))
     }
@@ -144,15 +151,15 @@ impl NodeMemory {
         self.undone_runs.iter().any(|undone| undone.key == run.key)
     }
 
-    /// `None` if only older versions of suil have applied all of the node's data.
+    /// The roles and modules that the node has. `None` if only older versions of suil have applied all of its data.
     pub fn find_makeup(&self) -> Option<NodeMakeup> {
         self.makeups.iter().map(|stored| NodeMakeup::clone(stored)).reduce(|all, other| all.join(&other))
     }
 
     /// True if one of the `wanted` roles is new on the node.
     pub fn lacks_role(&self, wanted: &NodeMakeup) -> bool {
-        self.has_readable_list() && self.has_empty_list()
-            || self.find_makeup().is_some_and(|known| !wanted.roles.is_subset(&known.roles))
+        let is_new_node = self.has_readable_list() && self.has_empty_list();
+        is_new_node || self.find_makeup().is_some_and(|known| !wanted.roles.is_subset(&known.roles))
     }
 
     /// True if the first installation of a role has failed, or was undone.

@@ -1,4 +1,6 @@
-//! An entry of the memory, and its line in the node's list.
+//! An entry of a node's memory, such as an earlier run, and its line in the node's list of managed resources.
+//!
+//! Each line of that list has a kind and a name, like a resource. For an entry, the name is the encoded value.
 
 use super::{ManagedList, ManagedOrigin};
 use crate::resource::shared::ResourceId;
@@ -6,7 +8,7 @@ use serde::{Serialize, de::DeserializeOwned};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-/// A value that the node stores as a line of its list, with the origin `made`.
+/// A value that the node stores as a line of its list, marked as made by suil.
 pub trait MemoryEntry: Sized {
     const KIND: &str;
 

@@ -1,4 +1,7 @@
 //! Asks a node for its memory, and reads the answers.
+//!
+//! The memory is in three files: the *list* of what suil manages, the *pending triggers* (restarts and commands that have not run
+//! yet), and the *unproven* runs, whose health checks have not passed. One machine may be managed under several node names.
 
 use super::{
     ListState, ManagedList, ManagedOrigin, MemoryEntry, NodeMemory, OtherNames, PendingTrigger, TriggersByModule,
@@ -15,9 +18,10 @@ const UNPROVEN_FACT: &str = "unproven";
 
 #[derive(Clone, Copy, PartialEq, Eq, Choice)]
 enum StoredFile {
+    /// The file does not exist.
     Nothing,
     Something,
-    /// The node has no place for it.
+    /// The node has no folder in which it could be stored.
     Nowhere,
 }
 
@@ -33,6 +37,7 @@ struct ListFact {
 #[derive(Fields)]
 struct TriggersFact {
     state: StoredFile,
+    /// One pending trigger on each line.
     owed: Option<String>,
 }
 
@@ -130,14 +135,14 @@ fn read_list(facts: &Facts) -> Result<NodeMemory, ListState> {
     Ok(memory)
 }
 
-/// The node has removed its own name from the line.
+/// Reads `KIND NAME ORIGIN`. The file has the node's name as a fourth word, which the answer leaves out.
 fn parse_list_line(line: &str) -> Option<(ResourceId, ManagedOrigin)> {
     let words: Vec<String> = line.split('\t').map(unescape_word).collect();
     let [kind, name, origin] = words.as_slice() else { return None };
     Some((ResourceId::new(kind, name), ManagedOrigin::from_word(origin)?))
 }
 
-/// `own_names` are escaped.
+/// Reads lines of `KIND NAME ORIGIN NODE`. `own_names` are escaped like the words of these lines.
 fn parse_other_names(text: &str, own_names: &[&String]) -> OtherNames {
     let mut other_names = OtherNames::new();
     for line in text.lines() {
@@ -156,7 +161,7 @@ fn parse_other_names(text: &str, own_names: &[&String]) -> OtherNames {
     other_names
 }
 
-/// Older versions of suil write no action, and read it as the end of the reason.
+/// Reads lines of `MODULE RESOURCE REASON ACTION`. Older versions of suil write no action.
 fn read_pending_triggers(facts: &Facts) -> Result<Option<TriggersByModule>, String> {
     let TriggersFact { state, owed } = facts.read(&request_pending_triggers())?;
     if state == StoredFile::Nowhere {

@@ -1,4 +1,8 @@
 //! Builds the scripts that change the memory of a node. They name only what changes, so the node keeps what this version does not know.
+//!
+//! The memory has three parts: the *list* of what suil manages, where the *origin* of each line says whether suil has
+//! made or found it; the *pending triggers*, which have not run yet; and the *unproven* runs, whose health checks have
+//! not passed.
 
 use super::{
     ManagedOrigin, MemoryEntry, NodeMemory, PendingTrigger, RememberedEdit, StoredEntry, build_node_key, escape_word,
@@ -8,6 +12,9 @@ use indexmap::IndexMap;
 use std::collections::BTreeMap;
 use suil_base::core::shell;
 
+/// The word in place of the origin for a line that the list does not have, or must lose.
+const GONE: &str = "gone";
+
 /// A change of the memory, which the node makes together with an operation.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct MemoryUpdate {
@@ -16,7 +23,7 @@ pub struct MemoryUpdate {
     changes: BTreeMap<ResourceId, (Option<ManagedOrigin>, Option<String>)>,
     /// The files whose digests the node adds after the operation.
     contents: Vec<String>,
-    /// The files that the node copies before the operation, each after the name of its copy.
+    /// The files that the node copies before the operation, each as the name of the copy and the path of the file.
     copies: Vec<[String; 2]>,
     /// By module and resource: the new pending trigger, or `None` to remove it.
     triggers: IndexMap<(String, String), Option<PendingTrigger>>,
@@ -35,6 +42,7 @@ impl MemoryUpdate {
 
     /// Adds a parent folder that the operation creates. If it exists before, it gets no entry, since the data does not declare it.
     pub fn add_parent(&mut self, folder: ResourceId) {
+        // The slash at the end asks the node for that behaviour.
         let path = format!("{}/", folder.name());
         self.add_made(folder, Some(&path));
     }
@@ -82,12 +90,14 @@ impl MemoryUpdate {
     }
 
     fn change_trigger(&mut self, module: &str, id: &str, pending: Option<PendingTrigger>) {
+        // Unlike `insert`, this moves a known key to the end.
         self.triggers.insert_before(self.triggers.len(), (module.to_owned(), id.to_owned()), pending);
     }
 
-    /// Replaces the record of the unproven runs. `None` says that the node is proven.
+    /// Replaces the record of the unproven runs. `None` says that there are none.
     pub fn set_unproven_runs(&mut self, runs: Option<&impl serde::Serialize>) {
-        // A record that cannot be written must not prove the node, so the next run finds a damaged one.
+        // An empty text would mean that all checks have passed. So an error is stored instead, and the next run finds a
+        // damaged record.
         let json = runs.map(|runs| serde_json::to_string(runs).unwrap_or_else(|error| error.to_string()));
         self.unproven_runs = Some(json.unwrap_or_default());
     }
@@ -100,8 +110,9 @@ impl MemoryUpdate {
     ) -> impl Iterator<Item = (&'a ResourceId, &'static str)> {
         self.changes.iter().filter_map(|(id, (origin, _))| {
             let earlier = memory.find_origin(id);
-            let is_same = earlier == *origin || earlier.is_some() && *origin == Some(ManagedOrigin::Found);
-            (!is_same).then(|| (id, earlier.map_or("gone", ManagedOrigin::word)))
+            // `Found` never overwrites an existing line.
+            let is_same = earlier == *origin || (earlier.is_some() && *origin == Some(ManagedOrigin::Found));
+            (!is_same).then(|| (id, earlier.map_or(GONE, ManagedOrigin::word)))
         })
     }
 
@@ -133,7 +144,8 @@ impl MemoryUpdate {
         self.scripts(node).concat()
     }
 
-    /// For paths that are known to be missing: the lines for the list, and the claims that `managed_recover` reads.
+    /// For paths that are known to be missing: the lines for the list, and the *claims*. If the operation is killed, the shell
+    /// function `managed_recover` lists each claimed path that exists by then as made.
     pub fn format_new_entries(&self) -> [String; 2] {
         let (mut entries, mut claims) = (String::new(), String::new());
         for (key, origin, path) in self.list_changes() {
@@ -145,7 +157,8 @@ impl MemoryUpdate {
         [entries, claims]
     }
 
-    /// The script that notes on the disk which resources the coming operations create; empty if there are none.
+    /// The script that notes on the disk which resources the coming operations create, in case the node crashes before it writes
+    /// its list. Empty if there are none.
     pub fn to_intent_script(&self) -> String {
         let made = self.list_changes().filter(|(_, origin, _)| *origin == ManagedOrigin::Made.word());
         let lines: String = made.map(|(key, _, path)| format!("{key}\t{path}\n")).collect();
@@ -158,11 +171,11 @@ impl MemoryUpdate {
             // The node tests the path literally, so a path that needs escapes is left out.
             let path = path.as_deref().filter(|path| escape_word(path) == **path).unwrap_or_default();
             let key = format!("{}\t{}", escape_word(id.kind()), escape_word(id.name()));
-            (key, origin.map_or("gone", ManagedOrigin::word), path)
+            (key, origin.map_or(GONE, ManagedOrigin::word), path)
         })
     }
 
-    fn build_scripts(&self, node: &str, end: &str) -> [String; 2] {
+    fn build_scripts(&self, node: &str, write_list: &str) -> [String; 2] {
         let [mut before, mut after] = self.build_trigger_scripts();
 
         for [name, path] in &self.copies {
@@ -177,7 +190,7 @@ impl MemoryUpdate {
             for path in &self.contents {
                 after += &format!("managed_content {}\n", shell::join([path.as_str(), &escape_word(path)]));
             }
-            after += end;
+            after += write_list;
         }
 
         if let Some(json) = &self.unproven_runs {
@@ -186,7 +199,8 @@ impl MemoryUpdate {
         [before, after]
     }
 
-    /// The scripts that add and that remove pending triggers.
+    /// The scripts that add and that remove pending triggers. Both call the shell function `owe`, where a line without a reason
+    /// removes the trigger.
     fn build_trigger_scripts(&self) -> [String; 2] {
         let (mut added, mut completed) = (String::new(), String::new());
         for ((module, id), pending) in &self.triggers {

@@ -9,7 +9,8 @@
 //! | `owed` | lines of `MODULE RESOURCE REASON ACTION`: each [`PendingTrigger`] | `owe` in `collector/common/texts.sh` |
 //! | `unproven-KEY` | one line of JSON: the runs whose checks have not passed | `collector/undo/unproven.sh` |
 //!
-//! Tabs separate the words of a line. NODE is the machine's name in the data, because two workspaces may manage one machine.
+//! Tabs separate the words of a line. ORIGIN is `made` if suil has created the resource, and `found` otherwise.
+//! NODE is the machine's name in the data, because two workspaces may manage one machine.
 //!
 //! While a run changes the node, `unlisted-SESSION` has what a crash must not lose: see `collector/common/managed-notes.sh`.
 //!
@@ -20,7 +21,7 @@
 //! # Remembering something new
 //!
 //! Define a type that implements [`JsonEntry`], and give it a field in `memory.rs`. A run stores it with
-//! [`MemoryUpdate::remember`], and the journal takes it back with the operation that has stored it.
+//! [`MemoryUpdate::remember`], and an undo takes it back with the operation that has stored it.
 //!
 //! Later releases must read every entry that was ever stored, so a new key of an entry needs a default.
 

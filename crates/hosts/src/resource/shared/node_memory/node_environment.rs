@@ -1,4 +1,4 @@
-//! The environment in which a node was last applied.
+//! The environment, such as `production`, in which a node was last applied.
 
 use super::JsonEntry;
 use serde::{Deserialize, Serialize};

@@ -30,7 +30,7 @@ impl NodeHold {
         FactRequest::typed::<HoldFact>("hold", ["-"])
     }
 
-    /// Returns `None` if the node has no hold, or if that has ended. A hold that cannot be read still holds.
+    /// Returns `None` if the node has no hold, or if it has expired. A hold that cannot be read is still in force.
     pub fn read(facts: &Facts) -> Option<NodeHold> {
         let request = NodeHold::request();
         // A node that was not asked has no hold.

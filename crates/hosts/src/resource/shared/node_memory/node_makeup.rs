@@ -4,7 +4,7 @@ use super::JsonEntry;
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
-/// A role or module that has left the data remains here until its leftovers are pruned.
+/// A role or module that has left the data remains here until `--prune` has removed its resources.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct NodeMakeup {
     pub roles: BTreeSet<String>,

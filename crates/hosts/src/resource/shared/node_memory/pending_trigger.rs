@@ -1,4 +1,5 @@
-//! The triggers that were requested and have not run yet. The node itself stores them, so that every control machine finds them.
+//! The restarts, reloads and commands that a change has triggered, and that have not run yet. The node itself stores them, so
+//! that the next run finds them wherever it is started.
 
 use super::JsonEntry;
 use crate::resource::shared::{Choice, ResourceChange, ResourceId, TriggerAction};
@@ -17,7 +18,7 @@ pub struct PendingTrigger {
 }
 
 impl PendingTrigger {
-    /// Reads an entry of the node's list or of `facts/`.
+    /// Reads an entry of the node's file, or of its copy in the workspace's `facts/`.
     pub fn from_stored(why: String, action: Option<&str>) -> PendingTrigger {
         let action = match action {
             Some(word) => TriggerAction::from_word(word).unwrap_or(TriggerAction::Restart),

@@ -1,4 +1,7 @@
 //! The lines of a file with secrets that plans have shown as public. A later diff may show them again as old lines.
+//!
+//! The node stores only digests of them, made with a key that it never gets. Each line is *masked* first, which
+//! replaces its secrets by placeholders such as `‹secret 0123›`.
 
 use super::{JsonEntry, applied_note::find_lasting_key};
 use crate::resource::shared::Facts;
@@ -41,12 +44,14 @@ impl PublicLines {
             let masked = mask.apply(line);
             digests.insert(digest_line(&masked, &key));
             if masked != *line {
+                // The line may have been public before its value was declared as a secret. That digest must go.
                 now_secret.insert(digest_line(line, &key));
             }
         }
 
         let kept = Vec::from_iter(earlier.iter().filter(|digest| !now_secret.contains(*digest)));
-        if kept.len() == earlier.len() && digests.iter().all(|digest| earlier.contains(digest)) {
+        let is_unchanged = kept.len() == earlier.len() && digests.iter().all(|digest| earlier.contains(digest));
+        if is_unchanged {
             return None;
         }
 
@@ -59,7 +64,8 @@ impl PublicLines {
     }
 }
 
-/// The digits of a placeholder depend on the nodes that a run selects, and a `setting` takes its spaces from the file.
+/// Leaves out what may differ between two runs: the digits of a placeholder, which depend on the nodes that a run selects, and
+/// spaces, which the kind `setting` takes from the file.
 fn digest_line(masked_line: &str, key: &DigestKey) -> String {
     let without_digits =
         Mask::placeholder_digests(masked_line).fold(masked_line.to_owned(), |line, digits| line.replace(digits, ""));

@@ -39,8 +39,9 @@ impl RememberedEdit {
         build_resource(self.id.kind(), &self.path, &attributes, content, None)
     }
 
-    /// The arguments of `keep_before_edit`: the name of the copy, and the file.
+    /// The arguments of the shell function `keep_before_edit`: the name of the copy, and the file.
     pub(super) fn name_copy(&self) -> [String; 2] {
+        // `build_node_key` makes a short file name from any text, not only from the name of a node.
         [build_node_key(self.id.as_str()), self.path.clone()]
     }
 

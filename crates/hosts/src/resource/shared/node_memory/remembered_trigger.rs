@@ -10,7 +10,7 @@ pub struct RememberedTrigger {
     pub cause: ResourceId,
     pub action: TriggerAction,
     pub target: ResourceId,
-    /// The `final` of the cause, or of a resource that it needs.
+    /// Why the change must not be undone: the attribute `final` of the cause, or of a resource that it needs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub final_reason: Option<String>,
 }

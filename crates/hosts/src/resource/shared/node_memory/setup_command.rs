@@ -6,7 +6,7 @@ use serde::{Deserialize, Serialize};
 /// The node remembers it so that a plan can report the command once it has left the data.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct SetupCommand {
-    /// The subject of its notes.
+    /// `command NAME`. Under the same text, the node records which run has last performed it.
     pub subject: String,
 }
 

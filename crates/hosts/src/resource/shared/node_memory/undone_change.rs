@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use suil_base::core::digest;
 
-/// The values that a run has set. Its journal adds this entry when the whole run is taken back, also by an automatic undo.
+/// The values that a run has set. The node adds this entry when the whole run is taken back, also by an automatic undo.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UndoneValues {
@@ -25,11 +25,11 @@ pub struct UndoAuthor {
     pub undo: String,
     /// `anna@desk`
     pub user: String,
-    /// As in the identity of a workspace.
+    /// A digest of the user, the machine and the path of the workspace from which the undo was run.
     pub clone: String,
 }
 
-/// `suil undo` writes this entry before its first operation. Its end removes the entry, and so does a complete apply.
+/// `suil undo` writes this entry before its first operation, and removes it after the last. A complete apply removes it too.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct UnfinishedUndo {
@@ -42,7 +42,7 @@ impl JsonEntry for UnfinishedUndo {
 }
 
 impl UndoneValues {
-    /// A digest keeps the entry short.
+    /// The key in `values` for a subject such as `path /etc/motd`. It is a digest, to keep the entry short.
     pub fn name_subject(subject: &str) -> String {
         digest::sha256(subject.as_bytes()).chars().take(10).collect()
     }

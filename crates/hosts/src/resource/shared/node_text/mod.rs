@@ -1,13 +1,13 @@
-//! Decides what may be shown of a node's text. The mask knows only the secrets of today's data, and a node also has earlier secrets
-//! and those of other people.
+//! Decides what may be shown of a node's text. Masking the secrets of today's data is not enough, because a node also has earlier
+//! secrets and those of other people.
 //!
 //! The rule: a text is shown only if every user of the node can read it, or if the plan shows it as a part of the data. Even then, all
-//! that looks like a secret is hidden. Records get the same text as the terminal.
+//! that looks like a secret is hidden. The records in `.runs/` get the same text as the terminal.
 //!
 //! | part | applies the rule to |
 //! | --- | --- |
 //! | `private_lines`, [`redact`] | the lines of a diff |
-//! | [`PublicWords`] | the settings of a takeover |
+//! | [`PublicWords`] | the settings that a program prints before suil first replaces its configuration |
 //! | [`OutputFilter`] | logs and other output of programs |
 //! | `named_secrets` | whatever these let through |
 

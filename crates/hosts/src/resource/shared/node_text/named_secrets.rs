@@ -19,7 +19,8 @@ pub fn cover_named_secrets<'a>(text: &'a str, cover: &dyn Fn(&str) -> String) ->
     }
 }
 
-/// Splits a line with such a setting before its value.
+/// Splits a line into the text before the secret, and the rest. The line has `NAME=VALUE` or `NAME: VALUE`, or is just
+/// `NAME VALUE`.
 pub fn split_named_secret(text: &str) -> Option<(&str, &str)> {
     // The value is the rest of the line, since it may contain anything.
     let spaced = text.trim_start().split_once([' ', '\t']).map(|(name, value)| (name, value.trim_start()));
@@ -35,6 +36,7 @@ fn split_credential(text: &str) -> Option<(&str, &str)> {
         .match_indices([' ', '\t'])
         .map(|(at, _)| text.split_at(at))
         .map(|(name, value)| (name, value.trim_start()));
+    // `proxy_pass` and its like are followed by an address.
     let spaced = spaced.filter(|(name, _)| !is_comment && !name.ends_with("_pass"));
     let named = spaced
         .filter(|(name, value)| ends_with_credential_name(name) && (begins_with_value(value) || is_login(name, value)));
@@ -45,7 +47,8 @@ fn split_credential(text: &str) -> Option<(&str, &str)> {
     pairs.filter(|(name, value)| is_secret(name, value)).min_by_key(|(name, _)| name.len())
 }
 
-/// True for a setting with a user and a password: `BasicAuth kim PASSWORD`. The rules of PAM are in lower case.
+/// True for a setting with a user and a password: `BasicAuth kim PASSWORD`. The capital `A` tells it from the `auth`
+/// rules of PAM.
 fn is_login(name: &str, value: &str) -> bool {
     name.split_whitespace().count() == 1 && name.ends_with("Auth") && value.split_whitespace().count() == 2
 }
@@ -55,13 +58,14 @@ fn begins_with_value(rest: &str) -> bool {
     let (word, later_words) = rest.split_once([' ', '\t']).unwrap_or((rest, ""));
     let is_prose =
         word.trim_end_matches([':', ',', '.']).chars().all(|c| c.is_ascii_lowercase()) && !later_words.is_empty();
-    !is_prose
-        && !word.starts_with(['[', '=', ':', '(', '`', '-'])
-        && word.chars().filter(|c| c.is_alphanumeric()).count() > 3
+    let is_syntax = word.starts_with(['[', '=', ':', '(', '`', '-']);
+    let is_long_enough = word.chars().filter(|c| c.is_alphanumeric()).count() > 3;
+    !is_prose && !is_syntax && is_long_enough
 }
 
 fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str> {
     let text = line.trim_end();
+    // The shortest name is the earliest secret, and all after it is covered.
     match split_named_secret(text).into_iter().chain(split_credential(text)).min_by_key(|(name, _)| name.len()) {
         Some((name, value)) => {
             let end = line.get(text.len()..).unwrap_or_default();
@@ -71,6 +75,7 @@ fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str>
     }
 }
 
+/// For a setting with the name of a secret: false if its value is harmless all the same.
 fn is_secret(name: &str, value: &str) -> bool {
     let word = value.trim_end_matches([',', ';']).trim();
     let path = word.trim_matches(['"', '\'']).trim_start_matches("unix:");

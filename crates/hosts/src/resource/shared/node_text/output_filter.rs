@@ -37,7 +37,9 @@ impl OutputFilter {
     pub fn add_diff(&mut self, diff: &TextDiff, mask: &Mask) {
         let (shown, _) = diff.redacted(mask);
         if shown != diff.before {
-            self.add_replaced_text(&diff.before, &if diff.shared { shown } else { format!("{shown}\n{}", diff.after) });
+            // The new text comes from the data, unless others edit the file too. Then it may still have their private lines.
+            let known = if diff.shared { shown } else { format!("{shown}\n{}", diff.after) };
+            self.add_replaced_text(&diff.before, &known);
         }
     }
 
@@ -55,22 +57,23 @@ impl OutputFilter {
 
     /// Hides the value of a private line that begins with its name.
     pub fn add_setting(&mut self, line: &str) {
-        self.add_replaced_text(line, list_words(line).next().unwrap_or_default());
+        let name = list_words(line).next().unwrap_or_default();
+        self.add_replaced_text(line, name);
     }
 
-    /// For private text that suil has not seen, such as a file that the node restores from its journal.
+    /// For private text that suil has not seen, such as a file that an undo restores.
     pub fn withhold_all(&mut self) {
         self.withholds_all = true;
     }
 
-    /// Filters the output of a service, a check or a command.
+    /// Filters the output of a service, a check or a command. After [`OutputFilter::withhold_all`], none of it is shown.
     pub fn filter_program_output(&self, output: &str) -> String {
         if self.withholds_all && !output.trim().is_empty() { WITHHELD.to_owned() } else { self.filter_message(output) }
     }
 
-    /// Filters a text that is no output of a program with a restored file.
+    /// Hides the private words in any text. It ignores [`OutputFilter::withhold_all`].
     pub fn filter_message(&self, text: &str) -> String {
-        // The placeholder comes last, or a private word could match a part of it.
+        // Private words first become NUL. With the real placeholder, a later word could match a part of it.
         let mut filtered = text.replace('\0', "");
         for (_, word) in
             self.private_words.iter().filter(|(_, word)| text.contains(word) && !self.public_words.contains(word))
@@ -79,12 +82,14 @@ impl OutputFilter {
         }
 
         let filtered = filtered.replace('\0', HIDDEN);
+        // A value with `‹` has a placeholder already.
         let cover = |value: &str| if value.contains('‹') { value.to_owned() } else { HIDDEN.to_owned() };
         cover_named_secrets(&filtered, &cover).split_inclusive('\n').map(cut_line).collect()
     }
 }
 
-/// A program that misses a variable prints its name, which is no secret. A line of Base64 or Base32 ends with its `=`.
+/// Returns the value of `NAME=value`. The name is no secret, and a program that misses the variable prints it. A line with only
+/// further `=` after the first is Base64 or Base32, and is returned whole.
 fn remove_variable_name(line: &str) -> &str {
     let is_name = |name: &str| name.chars().all(|c| c.is_ascii_uppercase() || c == '_');
     match line.split_once('=') {

@@ -12,9 +12,9 @@ use suil_base::core::{CollectMap, digest};
 
 /// Adds placeholders for the private lines in the texts that `changes` of `resource` replace.
 ///
-/// A line may be shown if one of the `owners` of the file contains it, or if all users of the node can read the file and suil
-/// has put no secret into it. In the latter case, all that looks like a secret is replaced.
-/// `found` are the facts before the run.
+/// `owners` are all resources that manage the file, and `found` are the facts before the run. A line may be shown if an owner
+/// writes it. It may also be shown if all users of the node can read the file and suil has put no secret into it, but then all
+/// that looks like a secret is replaced.
 pub fn cover_private_lines(
     changes: &mut [ResourceChange],
     resource: &dyn Resource,
@@ -35,6 +35,7 @@ pub fn cover_private_lines(
         let paths = change.replaces.iter().map(|file| file.path.as_str()).chain(resource.claim().map(|(path, _)| path));
         let is_public = is_open && !paths.clone().any(|path| memory.has_secret_in(path));
         let sha256 = digest::sha256(text.before.as_bytes());
+        // The node notes the digest of each content that suil has written.
         let mut notes = paths.filter_map(|path| memory.find_note(&name_path_subject(path)));
         let is_own_text = notes.any(|note| note.has_content(&sha256, found) == Some(true));
 
@@ -44,6 +45,7 @@ pub fn cover_private_lines(
             let lines = text.before.lines().filter(|line| !line.trim().is_empty());
             lines.map(|line| (line.to_owned(), HIDDEN.to_owned())).collect_map()
         };
+        // The lines of the new text come from the data, unless others edit the file too.
         let after: BTreeSet<&str> = if text.shared { BTreeSet::new() } else { text.after.lines().collect() };
         covers.retain(|line, _| !after.contains(line.as_str()) && !wanted.contains(line));
         text.covers.extend(covers);
@@ -58,6 +60,7 @@ pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String,
     let mut covers = BTreeMap::new();
     for line in text.lines().filter(|line| !line.trim().is_empty()) {
         let mut shown = cover_named_secrets(line, &|_| HIDDEN.to_owned()).into_owned();
+        // A longer row of a key may also stand within other text, for example between quotes.
         let is_in_key =
             |key: &&str| key.contains(line.trim()) || key.lines().any(|row| line.contains(row) && row.len() > 16);
         if keys.iter().any(is_in_key) {
@@ -101,7 +104,8 @@ pub fn is_open_file(path: &str, facts: &Facts) -> bool {
     let Some((request, _)) = facts.find(PATH_FACT, path) else { return false };
     let Ok(state) = facts.read::<PathState>(request) else { return false };
 
-    *state.follow_links().0 == PathType::File && is_open_to_all(request, facts) && has_open_folders(path, facts)
+    let (followed_type, _) = state.follow_links();
+    *followed_type == PathType::File && is_open_to_all(request, facts) && has_open_folders(path, facts)
 }
 
 fn has_open_folders(path: &str, facts: &Facts) -> bool {
@@ -113,12 +117,12 @@ fn has_open_folders(path: &str, facts: &Facts) -> bool {
 fn is_open_to_all(request: &FactRequest, facts: &Facts) -> bool {
     let Ok(state) = facts.read::<PathState>(request) else { return false };
     let (kind, access) = state.follow_links();
-    let needed = match kind {
+    let bit_for_others = match kind {
         PathType::Missing => return true,
         PathType::Directory => 0o001,
         _ => 0o004,
     };
-    access.mode.is_some_and(|mode| mode & needed != 0)
+    access.mode.is_some_and(|mode| mode & bit_for_others != 0)
 }
 
 #[cfg(test)]

@@ -22,6 +22,7 @@ impl PublicWords {
         self.add_text(&after);
     }
 
+    /// True if the text may be shown: each of its words is public, or a switch such as `no`.
     pub fn covers(&self, text: &str) -> bool {
         list_words(text).all(|word| is_switch_or_empty(word) || self.0.contains(&word.to_lowercase()))
     }

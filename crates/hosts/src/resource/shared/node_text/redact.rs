@@ -1,4 +1,6 @@
 //! Hides secrets in diffs.
+//!
+//! A [`Mask`] replaces the secrets of this run by placeholders such as `‹secret 0123›`. A *cover* replaces a whole line.
 
 use super::named_secrets::cover_named_secrets;
 use crate::resource::shared::{AttributeDiff, ResourceDiff, TextDiff};
@@ -21,7 +23,7 @@ const COMPARED_LINES: usize = 200;
 const PUBLIC_ATTRIBUTES: &[&str] = &["owner", "group", "mode", "uid", "gid", "ensure", "mounted"];
 
 impl TextDiff {
-    /// Returns both texts with every known secret masked, and the lines that must not be shown.
+    /// Returns the old and the new text as they may be shown: with every known secret masked, and private lines covered.
     ///
     /// The mask knows the secrets of this run, but the node may still have earlier ones. If the file has or had a secret, a
     /// removed line is shown only as far as it is known to be public. In a file that others edit as well, the same is true
@@ -37,11 +39,11 @@ impl TextDiff {
         let lines = LineDiff::new(&self.before, &self.after).list_lines();
         let with_tag = |tag| lines.iter().filter(move |change| change.tag() == tag);
         // The unchanged lines are wanted lines too, unless others also edit the file.
-        let added = with_tag(ChangeTag::Insert).chain(with_tag(ChangeTag::Equal).filter(|_| !self.shared));
-        let added = added.map(|change| change.value().trim_end_matches(['\n', '\r']));
-        let added = added.filter(|line| !self.covers.contains_key(*line)).take(COMPARED_LINES);
-        let added: Vec<String> = added.map(|line| mask.apply(line)).collect();
-        let added: Vec<Vec<&str>> = added.iter().map(|line| split_words(line)).collect();
+        let wanted_lines = with_tag(ChangeTag::Insert).chain(with_tag(ChangeTag::Equal).filter(|_| !self.shared));
+        let wanted_lines = wanted_lines.map(|change| change.value().trim_end_matches(['\n', '\r']));
+        let wanted_lines = wanted_lines.filter(|line| !self.covers.contains_key(*line)).take(COMPARED_LINES);
+        let wanted_lines: Vec<String> = wanted_lines.map(|line| mask.apply(line)).collect();
+        let wanted_lines: Vec<Vec<&str>> = wanted_lines.iter().map(|line| split_words(line)).collect();
 
         let mut before = String::with_capacity(self.before.len());
         let mut after = String::with_capacity(self.after.len());
@@ -49,6 +51,7 @@ impl TextDiff {
             let (line, tag) = (change.value(), change.tag());
             let text = line.trim_end_matches(['\n', '\r']);
             let is_line_of_node = tag == ChangeTag::Delete || tag == ChangeTag::Equal && self.shared;
+            // In a file with a secret, a line of the node in which the mask finds nothing may have an earlier secret.
             let cover = match self.covers.get(text) {
                 _ if self.public_lines.contains(text) => None,
                 Some(cover) => Some(cover.as_str()),
@@ -59,9 +62,10 @@ impl TextDiff {
             };
 
             // A removed line shows the words that it has in common with the line that replaces it.
-            let cover = cover.map(|cover| match tag == ChangeTag::Delete && cover == HIDDEN {
-                true if !has_secret && is_ordinary_change(text, &added) => text.to_owned(),
-                true => hide_differing_part(&mask.apply(text), &added),
+            let is_removed = tag == ChangeTag::Delete;
+            let cover = cover.map(|cover| match is_removed && cover == HIDDEN {
+                true if !has_secret && is_ordinary_change(text, &wanted_lines) => text.to_owned(),
+                true => hide_differing_part(&mask.apply(text), &wanted_lines),
                 false => cover.to_owned(),
             });
 
@@ -78,8 +82,9 @@ impl TextDiff {
     }
 }
 
-/// Returns the line of `added` that replaces `old`, with the numbers of words that both have at their start and at their end.
-fn find_successor<'a>(old: &[&str], added: &'a [Vec<&str>]) -> Option<((usize, usize), &'a Vec<&'a str>)> {
+/// Returns the line of `wanted_lines` that replaces `old`, with the numbers of words that both have at their start and
+/// at their end.
+fn find_successor<'a>(old: &[&str], wanted_lines: &'a [Vec<&str>]) -> Option<((usize, usize), &'a Vec<&'a str>)> {
     let count_common = |new: &Vec<&str>| {
         let start = old.iter().zip(new).take_while(|(a, b)| a == b).count();
         let ends = old.iter().skip(start).rev().zip(new.iter().skip(start).rev());
@@ -88,23 +93,23 @@ fn find_successor<'a>(old: &[&str], added: &'a [Vec<&str>]) -> Option<((usize, u
 
     // The two lines are about the same setting only if they begin with the same word.
     let has_name = |start: usize| old.iter().take(start).any(|word| word.contains(char::is_alphanumeric));
-    let common = added.iter().map(|new| (count_common(new), new)).filter(|((start, _), _)| has_name(*start));
+    let common = wanted_lines.iter().map(|new| (count_common(new), new)).filter(|((start, _), _)| has_name(*start));
     common.max_by_key(|((start, end), _)| start + end)
 }
 
-/// Hides a removed line, except the words at its start and end that a line of `added` shows at the same positions.
-fn hide_differing_part(line: &str, added: &[Vec<&str>]) -> String {
+/// Hides a removed line, except the words at its start and end that a line of `wanted_lines` shows at the same positions.
+fn hide_differing_part(line: &str, wanted_lines: &[Vec<&str>]) -> String {
     let old = split_words(line);
-    let Some(((start, end), _)) = find_successor(&old, added) else { return HIDDEN.to_owned() };
+    let Some(((start, end), _)) = find_successor(&old, wanted_lines) else { return HIDDEN.to_owned() };
 
     let hidden = (start + end < old.len()).then_some(&HIDDEN);
     old.iter().take(start).chain(hidden).chain(old.iter().skip(old.len() - end)).copied().collect()
 }
 
-/// True if a removed line differs from a public line of `added` only in a value that does not look like a secret.
-fn is_ordinary_change(line: &str, added: &[Vec<&str>]) -> bool {
+/// True if a removed line differs from a public line of `wanted_lines` only in a value that does not look like a secret.
+fn is_ordinary_change(line: &str, wanted_lines: &[Vec<&str>]) -> bool {
     let old = split_words(line);
-    let Some(((start, end), new)) = find_successor(&old, added) else { return false };
+    let Some(((start, end), new)) = find_successor(&old, wanted_lines) else { return false };
 
     let is_public_now = !new.iter().any(|word| word.contains('‹'));
     let mut differing = old.iter().take(old.len() - end).skip(start);
@@ -114,10 +119,12 @@ fn is_ordinary_change(line: &str, added: &[Vec<&str>]) -> bool {
 /// True for a separator, a short word in lower case, an address, and a small number with its unit.
 fn is_ordinary_value(word: &str) -> bool {
     let number = word.trim_end_matches(|c: char| c.is_ascii_alphabetic() || c == '%');
+    let has_short_unit = word.len() - number.len() <= 3;
     let is_small = |digits: &str| digits.len() <= 5 && digits.bytes().all(|byte| byte.is_ascii_digit());
     match number {
         "" => word.len() <= 10 && !word.contains(char::is_uppercase),
-        _ => word.len() == 1 || word.len() - number.len() <= 3 && number.splitn(5, ['.', '/']).all(is_small),
+        // An address such as `10.0.0.0/8` has five numbers.
+        _ => word.len() == 1 || (has_short_unit && number.splitn(5, ['.', '/']).all(is_small)),
     }
 }
 
@@ -158,11 +165,12 @@ impl ResourceDiff {
         let cover = |value: &str| if has_secret(value) { value } else { HIDDEN }.to_owned();
         let redact = |attribute: &AttributeDiff| {
             let is_public = attribute.name.split(' ').next_back().is_some_and(|name| PUBLIC_ATTRIBUTES.contains(&name));
-            let before =
-                attribute.before.as_deref().map(|before| match diff_has_secret && !is_public && !has_secret(before) {
-                    true => HIDDEN.to_owned(),
-                    false => cover_named_secrets(before, &cover).into_owned(),
-                });
+            // An old value with a secret of this run is left to the mask.
+            let may_be_earlier_secret = |before: &str| diff_has_secret && !is_public && !has_secret(before);
+            let before = attribute.before.as_deref().map(|before| match may_be_earlier_secret(before) {
+                true => HIDDEN.to_owned(),
+                false => cover_named_secrets(before, &cover).into_owned(),
+            });
             AttributeDiff { before, ..attribute.clone() }
         };
         self.attributes.iter().map(redact).collect()

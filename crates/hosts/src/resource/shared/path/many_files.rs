@@ -57,16 +57,18 @@ impl<'a> BundledRequests<'a> {
     /// Replaces the answers to the bundles by those about their files. Returns the requests that have no answer yet.
     pub fn unbundle(&self, facts: &mut Facts) -> Vec<FactRequest> {
         let mut unanswered = Vec::new();
+        // `requests` begins with those of the bundles, in the same order.
         for (bundle, request) in self.bundles.iter().zip(&self.requests) {
             let fact: BundleFact = facts.read(request).unwrap_or_default();
             facts.answers.remove(request);
 
-            let is_same = fact.sums.as_deref() == Some("same");
+            let all_digests_match = fact.sums.as_deref() == Some("same");
+            // The lines are `STAT:./NAME` and `SHA256  ./NAME`.
             let stats = index_by_name(fact.stats.as_deref().unwrap_or_default(), ":./");
             let sums = index_by_name(fact.sums.as_deref().unwrap_or_default(), "  ./");
             for file in &bundle.files {
                 let name = bundle.name(file);
-                let stat = stats.get(name).filter(|_| is_same || sums.get(name) == Some(&file.sha256));
+                let stat = stats.get(name).filter(|_| all_digests_match || sums.get(name) == Some(&file.sha256));
                 match file.find_state(stat.copied(), facts) {
                     Some(state) => facts.put(file.request, &state),
                     None => unanswered.push(file.request.clone()),
@@ -99,6 +101,7 @@ impl<'a> FileBundle<'a> {
         let names: Vec<String> = self.files.iter().map(|file| format!("./{}", self.name(file))).collect();
         let sums: String =
             self.files.iter().zip(&names).map(|(file, name)| format!("{}  {name}\n", file.sha256)).collect();
+        // The last argument is the digest of what `sha256sum` should print. If it matches, the node answers only `same`.
         FactRequest::typed::<BundleFact>(
             "many_files",
             [self.folder, &names.join("\n"), &digest::sha256(sums.as_bytes())],
@@ -107,6 +110,7 @@ impl<'a> FileBundle<'a> {
 }
 
 impl<'a> WantedFile<'a> {
+    /// `None` unless the request asks whether a path has a certain digest. That is its second argument, with or without `=`.
     fn read(request: &'a FactRequest) -> Option<WantedFile<'a>> {
         let (PATH_FACT, [path, want]) = (request.kind, request.args.as_slice()) else { return None };
         let sha256 = want.trim_start_matches('=');
@@ -115,9 +119,10 @@ impl<'a> WantedFile<'a> {
         (sha256.len() == 64 && is_plain).then_some(WantedFile { request, path, sha256 })
     }
 
-    /// `stat` is the line of a path that has the wanted digest. The answer about its folder tells if a symlink leads there.
+    /// Returns `None` if the file must be requested by itself. `stat` is its line, if it has the wanted digest.
     fn find_state(&self, stat: Option<&str>, facts: &Facts) -> Option<PathState> {
         let folder: PathState = facts.read(&request_parent(self.path)).ok()?;
+        // `real` is set if a symlink leads to the folder, and a bundle does not settle that case.
         match (folder.kind, folder.real) {
             (PathType::Missing, None) => Some(PathState { me: folder.me, ..PathState::default() }),
             (PathType::Directory, None) => {

@@ -42,11 +42,13 @@ pub(super) struct Inode {
     other_links: u64,
 }
 
-/// Converts the raw answer of `facts_path` to the fields of a [`PathState`].
+/// Converts the raw answer of the shell function `facts_path` to the fields of a [`PathState`]. `stat` describes the path
+/// itself, and `to_stat` the target of a symlink.
 pub fn parse_path_answer(raw: FactFields) -> FactAnswer {
     let mut fields = FactFields::default();
     for (name, value) in raw.0 {
         match name.as_str() {
+            // The symlink is broken, so its target is missing.
             "to_stat" if value.is_empty() => Inode::default().write(&mut fields, TARGET_FIELDS),
             "stat" | "to_stat" => {
                 let line = String::from_utf8_lossy(&value);
@@ -55,6 +57,7 @@ pub fn parse_path_answer(raw: FactFields) -> FactAnswer {
                 };
                 inode.write(&mut fields, if name == "stat" { OWN_FIELDS } else { TARGET_FIELDS });
             }
+            // These two are not the owner of the path, but the user and the group of suil's session.
             "uid" => fields.write("me_uid", &value),
             "gid" => fields.write("me_gid", &value),
             // `stat` tells the type more exactly.

@@ -71,7 +71,8 @@ pub struct PathAccess {
 }
 
 impl PathAccess {
-    /// The name and number of the owner or the group; for the mode, its text twice.
+    /// `name` is `owner`, `group` or `mode`. Returns the two ways in which the data may write that value: as a name, and as a
+    /// number. For the mode, both are the same.
     pub fn part(&self, name: &str) -> (Option<String>, Option<String>) {
         match name {
             "owner" => (self.owner.clone(), self.uid.clone()),
@@ -103,9 +104,10 @@ pub struct PathState {
     pub changed_at: Option<i64>,
     /// The uid and the gid with which suil's session runs on the node.
     pub me: (String, String),
-    /// Only in a simulation: the `creates` of a command does not say whether it is a file or a folder.
+    /// Only in a *simulation*, the expected state after earlier changes of a plan: true for the `creates` of a command, which may
+    /// be a file or a folder.
     pub is_type_guessed: bool,
-    /// Only in a simulation: the keys in a file that the node downloads.
+    /// Only in a simulation: the fingerprints of the OpenPGP keys in a file that is not downloaded yet.
     pub fingerprints: Option<String>,
 }
 

@@ -8,7 +8,7 @@ use crate::resource::shared::{
 };
 use suil_base::core::{Problem, shell};
 
-/// Adds the place of `resource` to a problem.
+/// Adds the file, line and column at which `resource` is declared to a problem.
 pub fn add_place(resource: &dyn Resource, problem: Problem) -> Problem {
     Problem { place: resource.place().or(problem.place), ..problem }
 }
@@ -35,8 +35,7 @@ pub fn wrong_type_problem(resource: &dyn Resource, own_type: &PathType, followed
         .help(help)
 }
 
-/// # Errors
-/// Another user can change the symlink at the path, and its target belongs to a third user.
+/// Refuses a *stray* symlink at the path: another user can change it, and its target belongs to a third user.
 pub fn reject_stray_link(resource: &dyn Resource, found: &PathState) -> Result<(), Problem> {
     let Some(why) = &found.stray else { return Ok(()) };
     Err(resource.problem(why).help("remove the symlink on the node, or use the path that it points to"))
@@ -57,7 +56,7 @@ pub fn resolve_links<'a>(resource: &dyn Resource, path: &'a str, found: &'a Path
     }
 }
 
-/// Checks that the folder of a path exists, or that an earlier operation creates it. Returns a note if that is known
+/// Checks that the folder of a path exists, or that an earlier operation creates it. Returns a line for the plan if that is known
 /// only when the operation runs.
 ///
 /// # Errors
@@ -79,6 +78,7 @@ pub fn check_parent(
         PathType::Missing if effects.is_filled(folder) => expect_from("an earlier operation"),
         PathType::Missing if effects.any_package() => expect_from("a package"),
         PathType::Missing => {
+            // A missing folder in the home of the resource's owner should get the same owner.
             let owner = resource.declaration().read_ownership().owner;
             let owner = owner.filter(|owner| folder.starts_with(&format!("/home/{owner}/")));
             let attributes = owner.map(|owner| format!(": {{owner: {owner}}}")).unwrap_or_default();
@@ -117,14 +117,14 @@ pub fn build_expected_removal(path: &str, effects: &PlannedEffects, command: Rem
     if !effects.may_bring_file(path) && !effects.may_bring_skeleton(path) {
         return Vec::new();
     }
-    let (bringer, judged) = name_bringer(path, effects);
+    let (bringer, known_when) = name_bringer(path, effects);
     let exists = format!("[ -e {0} ] || [ -L {0} ]", shell::quote(path));
     vec![ResourceChange {
         verb: OperationVerb::Remove,
         title: format!("remove {path} if {bringer} brings it"),
         guard: Some(CommandGuard::only_if(&exists, "it does not exist")),
         action: OperationAction::script(command.to_script(path)),
-        judged_then: Some(ChangeNote::Precondition(judged.to_owned())),
+        judged_then: Some(ChangeNote::Precondition(known_when.to_owned())),
         undo: build_removal_undo(path, command),
         guards_access: is_access_path(path),
         ..ResourceChange::default()
@@ -152,6 +152,7 @@ pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> 
         diff: ResourceDiff::of("ensure", Some(&found.kind.noun()), Some("absent")),
         action: OperationAction::script(command.to_script(path)),
         replaces: Vec::from_iter((found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found))),
+        // A file needs no undo of its own: the node saves each file in `replaces`.
         undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },
         guards_access: found.is_access_path(path),
         ..ResourceChange::default()

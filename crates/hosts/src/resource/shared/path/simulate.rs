@@ -6,6 +6,8 @@ use crate::resource::shared::{FactAnswer, FactFields, FactRequest, Facts};
 /// Applies `change` to the answer to `request`, and to all other answers about its path. An unknown path begins as a missing one.
 pub fn simulate_state(facts: &mut Facts, request: &FactRequest, change: impl Fn(&mut PathState)) {
     let Some(path) = request.args.first() else { return };
+
+    // Make sure that `request` has an answer, and that each answer about the path is known. Blank fields mean "missing".
     facts.answers.entry(request.clone()).or_insert(FactAnswer::Unknown(String::new()));
     facts.update(PATH_FACT, path, |_, answer| {
         if let FactAnswer::Unknown(_) = answer {
@@ -28,6 +30,7 @@ pub fn simulate_known_state(facts: &mut Facts, path: &str, change: impl Fn(&mut 
 /// Drops the simulated content of a file if only one request is about it. Otherwise all files of a large folder would be in
 /// memory twice.
 pub fn forget_content(facts: &mut Facts, path: &str) {
+    // This only reads. The second argument of a request is the wanted digest, if it is about a whole content.
     let mut details = Vec::new();
     facts.update(PATH_FACT, path, |arguments, _| details.push(arguments.get(1).cloned()));
     let [wanted_sha256] = details.as_slice() else { return };

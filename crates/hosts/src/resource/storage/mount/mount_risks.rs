@@ -1,5 +1,8 @@
 //! Checks for the harm that a mount can do: it can take the place of another disk, hide files, lock suil out of the
 //! node, or keep the node from booting.
+//!
+//! The *saved* line is the one that /etc/fstab has now. An *unstable* name, such as `/dev/sdb`, may belong to another
+//! disk after a boot.
 
 use super::{DeviceFact, MountEnsure, MountResource};
 use crate::resource::shared::{Declared, Facts, access_paths, non_empty};
@@ -28,8 +31,9 @@ impl MountResource {
     /// one.
     pub(super) fn check_same_disk(&self, fact: &MountFact, facts: &Facts) -> Result<(), Problem> {
         let device = self.source();
-        // A remount does not look at the source.
-        if self.name() == "/" && self.ensure == MountEnsure::Mounted && fact.same == Some(false) {
+        // `/` can only be remounted, and a remount would succeed even with the wrong device in its line.
+        let is_other_device_mounted = fact.same == Some(false);
+        if self.name() == "/" && self.ensure == MountEnsure::Mounted && is_other_device_mounted {
             let problem = self.problem(&format!("/etc/fstab was not changed, because the system is not on {device}"));
             return Err(problem.help("`findmnt /` on the node shows its device"));
         }
@@ -45,11 +49,13 @@ impl MountResource {
             _ => None,
         };
 
+        let is_device_mounted = fact.same == Some(true);
         let is_safe = match device_value {
             Some(device_value) => device_value.eq_ignore_ascii_case(value) || device.starts_with("/dev/disk/by-uuid/"),
-            None => !is_unstable_name(&device) || fact.same == Some(true),
+            None => !is_unstable_name(&device) || is_device_mounted,
         };
-        if is_safe || self.replaces.as_deref().is_some_and(|old| old == saved || old == value) {
+        let may_replace = self.replaces.as_deref().is_some_and(|old| old == saved || old == value);
+        if is_safe || may_replace {
             return Ok(());
         }
         let replace = format!("to replace the filesystem, set `replaces` to `{saved}`");
@@ -93,7 +99,11 @@ impl MountResource {
         let entry = self.entry();
         let is_manual = entry.has_option("noauto") && !entry.has_option("x-systemd.automount");
         let is_mounted = fact.is_mounted() && !entry.differs_from_mounted(fact);
-        if self.ensure != MountEnsure::Present || is_manual || is_mounted || !fact.login {
+        // `present` only writes the line, and mounts nothing.
+        let first_mounts_at_boot = self.ensure == MountEnsure::Present && !is_manual && !is_mounted;
+        let hides_login_keys = fact.login;
+        let is_risky = first_mounts_at_boot && hides_login_keys;
+        if !is_risky {
             return Ok(());
         }
         Err(self
@@ -108,7 +118,8 @@ impl MountResource {
     /// Returns a note for the plan if the line works now, but may fail at a later boot.
     pub(super) fn describe_boot_risks(&self, fact: &MountFact) -> Option<String> {
         let entry = self.entry();
-        let is_device = entry.locate_source().0 == SourceKind::Device;
+        let (source_kind, _) = entry.locate_source();
+        let is_device = source_kind == SourceKind::Device;
         let mut risks = Vec::new();
         if is_device && !entry.is_optional() && !SYSTEM_FOLDERS.contains(&self.name()) {
             risks.push("without the option `nofail`, the machine does not start if this device is missing");

@@ -34,6 +34,7 @@ pub struct GroupSpace {
     /// 0 for a group that the plan creates.
     pub total: u64,
     pub free: u64,
+    /// The unit in which LVM allocates space.
     pub extent: u64,
 }
 

@@ -1,7 +1,7 @@
 //! The group of a volume: its devices, and the space that its volumes share.
 
 use super::volume_fact::{GroupSpace, VOLUME_FACT, VolumeFact, VolumeState};
-use super::{VolumeAttributes, VolumeResource, VolumeSize};
+use super::{NO_FILESYSTEM, VolumeAttributes, VolumeResource, VolumeSize};
 use crate::resource::shared::*;
 use crate::resource::storage::device_fact::{DeviceFact, request_device};
 use crate::resource::storage::filesystem::full_device_problem;
@@ -27,7 +27,7 @@ impl VolumeResource {
             return Err(problem.help("name the devices that it should consist of: `devices = [\"/dev/…\"]`"));
         }
         for device in devices {
-            if let Some(holds) = facts.require::<DeviceFact>(self, &request_device(device, ""))?.holds() {
+            if let Some(holds) = facts.require::<DeviceFact>(self, &request_device(device, NO_FILESYSTEM))?.holds() {
                 return Err(full_device_problem(self, device, holds));
             }
         }
@@ -51,6 +51,7 @@ impl VolumeResource {
     }
 
     pub(super) fn warn_of_unused_devices(&self, facts: &Facts) -> Option<Problem> {
+        // Only an existing group is reported. For a new one, `make_group` refuses a device that is not empty.
         self.read_state(facts)?;
         let refusals = self.find_outside_devices(facts).refusals;
         let group = &self.attributes.group;
@@ -70,8 +71,10 @@ impl VolumeResource {
     /// The space of the group after its new devices are added.
     pub(super) fn find_group_space(&self, facts: &Facts) -> GroupSpace {
         let mut space = self.read_state(facts).unwrap_or_default().space;
+        // A group that does not exist yet has only zeros, and callers divide by the extent.
         space.extent = space.extent.max(1);
-        if space.total > 0 {
+        let group_exists = space.total > 0;
+        if group_exists {
             for (_, size) in self.find_outside_devices(facts).added {
                 let usable = size.saturating_sub(METADATA_SIZE) / space.extent * space.extent;
                 space.total = space.total.saturating_add(usable);
@@ -89,7 +92,7 @@ impl VolumeResource {
             let uuid = device.replace(char::is_whitespace, "_");
             members = format!("{members} {uuid}");
             let holds = "a part of a volume group of LVM".to_owned();
-            facts.simulate(&request_device(device, ""), |fact: &mut DeviceFact| {
+            facts.simulate(&request_device(device, NO_FILESYSTEM), |fact: &mut DeviceFact| {
                 fact.simulate_filesystem(|content| (content.uuid, content.holds) = (uuid, holds));
             });
         }
@@ -112,14 +115,15 @@ impl VolumeResource {
         let mut outside = OutsideDevices::default();
         let state = self.read_state(facts);
         let members = Vec::from_iter(state.iter().flat_map(|state| state.members.split_whitespace()));
-        // A group that exists has a member, unless the facts were stored by an older suil.
+        // Facts that an older suil has stored do not name the members. Then it cannot be told which devices are outside.
         if members.is_empty() && state.is_some() {
             return outside;
         }
 
         let devices = &self.attributes.devices;
-        let answers =
-            Vec::from_iter(devices.iter().map(|device| facts.read::<DeviceFact>(&request_device(device, ""))));
+        let answers = Vec::from_iter(
+            devices.iter().map(|device| facts.read::<DeviceFact>(&request_device(device, NO_FILESYSTEM))),
+        );
         let uuids = Vec::from_iter(answers.iter().flatten().filter_map(|fact| Some(fact.content()?.uuid.as_str())));
         let are_all_listed = members.iter().all(|member| uuids.contains(member));
 
@@ -128,7 +132,7 @@ impl VolumeResource {
                 Err(reason) => format!("cannot be read: {reason}"),
                 Ok(Some(content)) if members.contains(&content.uuid.as_str()) => continue,
                 Ok(Some(content)) if !content.holds.is_empty() => format!("holds {}", content.holds),
-                // A new group may be on a device that an earlier operation makes.
+                // Only a new group, which has no members, may be on a device that an earlier operation makes.
                 Ok(None) if !members.is_empty() => "does not exist".to_owned(),
                 Ok(_) if is_unstable_name(device) && !are_all_listed => {
                     "is empty, but may have the name of another disk: the group has a device that is not in `devices`"

@@ -24,7 +24,8 @@ fn list_revoked(id: &str, attributes: &str, fields: &[(&str, &str)]) -> String {
     }
 
     // A forced change of an equal value must revoke nothing.
-    let changes = resource.compare(&facts, &PlannedEffects::default(), true).expect("planned");
+    let force = true;
+    let changes = resource.compare(&facts, &PlannedEffects::default(), force).expect("planned");
     let revoked = changes.into_iter().flat_map(|change| {
         if change.revokes.is_empty() { find_file_revocations(&change, &mask) } else { change.revokes }
     });
