@@ -147,6 +147,7 @@ impl Resource for InForceResource {
             ScriptGuard { guards_access: self.attributes.guards_access, undo: self.attributes.undo.clone() };
         // A repair is usually a reload, so its undo must run after the files have been restored.
         let reads_files = true;
+        // `build_undo` can wrap the undo code in the directory, environment and user of a script. A repair has none.
         let keep_unwrapped = str::to_owned;
         let attributes = differences.into_iter().map(|difference| difference.attribute).collect();
         Ok(vec![ResourceChange {
@@ -160,6 +161,7 @@ impl Resource for InForceResource {
         }])
     }
 
+    /// Reports a failed `read`, or differences that neither `repair` nor `warning` deals with.
     fn verify(&self, facts: &Facts) -> Option<LastingDifference> {
         let InForceAttributes { warning, blocks, consent, .. } = &self.attributes;
         let differences = match self.list_differences(facts) {
@@ -180,6 +182,7 @@ impl Resource for InForceResource {
         // With `consent`, nothing has failed: the name of the resource says what the user is asked to accept.
         let what =
             if consent.is_some() { self.name().to_owned() } else { format!("the check `{}` failed", self.name()) };
+        // The problem is about the settings as the program spells them. `subjects` has what to search for in the data.
         let named = differences.iter().take(MOST_NAMED);
         let problem = Problem::new(what).about(named.clone().flat_map(ValueDifference::list_settings));
         Some(LastingDifference {
@@ -237,6 +240,7 @@ impl InForceResource {
         }
 
         let compare = |(name, wanted): &(String, String)| {
+            // A line is `NAME<tab>VALUE`, and may end with `<tab>SOURCE`. Without a line for the name, `found` is `None`.
             let columns = lines.clone().find_map(|line| line.strip_prefix(name)?.strip_prefix('\t'));
             let (found, source) = columns.map(|columns| columns.rsplit_once('\t').unwrap_or((columns, ""))).unzip();
             (found != Some(wanted)).then(|| ValueDifference {
@@ -254,6 +258,7 @@ impl InForceResource {
         self.attributes.repair.as_deref().filter(|_| can_help)
     }
 
+    /// Adds a note for each difference, up to `MOST_NAMED`, and the declared `help`.
     fn explain(&self, problem: Problem, differences: &[ValueDifference]) -> Problem {
         let omitted = differences.len().saturating_sub(MOST_NAMED);
         let notes = differences.iter().take(MOST_NAMED).map(ValueDifference::describe);

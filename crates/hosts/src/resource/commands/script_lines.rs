@@ -3,7 +3,7 @@
 
 use suil_base::core::{Place, shell};
 
-/// The node starts one shell for each line, to parse it.
+/// Longer scripts get no marks, because the node starts one shell for each line, to parse it.
 const MOST_LINES: usize = 300;
 /// Scripts with these words get no marks: a mark would change these variables, or end up in the script's redirected output.
 const DISTURBED_WORDS: [&str; 4] = ["PIPESTATUS", "$_", "exec >", "exec 2>"];
@@ -16,11 +16,14 @@ pub fn build_numbered_script(setup: &str, code: &str, user: Option<&str>) -> Opt
         return None;
     }
 
-    // The parentheses make the shell read the whole code before it runs any of it.
+    // `run` is the shell code that runs `$suil_code`. The last line of this function sets that variable to the marked code.
     let run = match user {
         Some(user) => {
-            format!("run_as {} {}\"$suil_code\"", shell::quote(user), shell::quote(&format!("set -e\n{setup}")))
+            // `run_as USER TEXT`: no space follows the setup, so it forms one word with the code.
+            let quoted_setup = shell::quote(&format!("set -e\n{setup}"));
+            format!("run_as {} {quoted_setup}\"$suil_code\"", shell::quote(user))
         }
+        // The parentheses in `eval` make the shell read the whole code before it runs any of it.
         None => format!("set +u\n{setup}eval \"( $suil_code\n)\""),
     };
     Some(format!("(\nsuil_code=$(number_commands {})\n{run}\n)\n", shell::quote(code)))

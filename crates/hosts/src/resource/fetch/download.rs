@@ -125,11 +125,14 @@ impl Resource for DownloadResource {
         };
         let addresses = KnownAddresses::read(self, &source.url, facts);
 
+        // The file plans a download by itself if it is missing or has a wrong digest. Beyond that, a file with a checksum is
+        // downloaded only with `force`, and one without a checksum only from a new address, whatever `force` says.
         let must_download = if source.sha256.is_some() { force } else { addresses.has_changed };
         let mut changes = self.file.compare(facts, effects, must_download)?;
 
         // The file plans its content as an upload, even if the node will download it by itself.
         let writes_content = |change: &ResourceChange| !change.action.uploads.is_empty();
+        // The address is new, but the file has the right digest already: only test the address.
         if addresses.has_changed && !changes.iter().any(writes_content) {
             changes.insert(0, addresses.build_check(self, &source.url, self.build_address_test(source)));
             return Ok(changes);
@@ -142,6 +145,7 @@ impl Resource for DownloadResource {
             change.traits.follows_memory =
                 must_download && addresses.has_changed && change.verb != OperationVerb::Create;
 
+            // Show the address in the plan: as the new content, or else as a remark.
             if let Some(content) = change.diff.attributes.iter_mut().find(|attribute| attribute.name == "content") {
                 let digest = source.sha256.as_ref().map(|sha256| format!(", sha256 {sha256:.12}"));
                 content.after = Some(source.url.clone() + digest.as_deref().unwrap_or_default());
@@ -150,7 +154,9 @@ impl Resource for DownloadResource {
             }
 
             if self.via == Via::Node {
-                change.judged_then = web_source::check_downloader(self, facts, effects)?.or(change.judged_then.take());
+                // If the node gets its download program only from a package of this plan, the plan says so.
+                let downloader_note = web_source::check_downloader(self, facts, effects)?;
+                change.judged_then = downloader_note.or(change.judged_then.take());
                 change.action = self.download_on_node(source, facts)?;
             }
         }

@@ -147,12 +147,14 @@ impl ContentRewrite for BlockEdit {
         self.attributes.ensure.is_present()
     }
 
-    /// The attributes that would take the block back. There are none if it has replaced an `earlier` line.
+    /// The attributes that a user would declare to take the block back: `ensure: absent`, and its `comment` if it has one.
+    /// `earlier` is the line that an edit has replaced. With one, this returns `None`: a removal would not bring it back.
     fn describe_reversal(&self, earlier: Option<&str>) -> Option<Vec<(&'static str, String)>> {
         let comment = self.attributes.comment.given.clone().map(|comment| ("comment", comment));
         earlier.is_none().then(|| comment.into_iter().chain([("ensure", "absent".to_owned())]).collect())
     }
 
+    /// For a plan that cannot show a diff: a removal names the marker that it searches for. Other edits add no remark.
     fn describe_search(&self) -> Vec<(&'static str, String)> {
         (!self.present()).then(|| ("begins with", self.begin.clone())).into_iter().collect()
     }

@@ -59,8 +59,13 @@ impl DesiredAccess {
         DesiredAccess { owner: root(), group: root(), mode: Some(mode), default_mode: mode, whole: true }
     }
 
-    /// Returns the access that changes only the declared values of an existing file; `None` if nothing needs limiting.
-    /// A file with a secret and a declared mode is not limited, since its owner and group decide who can read it.
+    /// Returns this access with `whole` turned off, so that an existing file keeps the values that are not declared.
+    ///
+    /// `None` if the access stays as it is:
+    /// - `whole` is off already;
+    /// - owner, group and mode are all declared, so no default applies;
+    /// - the file has a secret and a declared mode. The owner and group that it happens to have must not decide who
+    ///   can read the secret.
     pub fn limit_to_given(&self, has_secret: bool) -> Option<DesiredAccess> {
         let has_owner_and_group = self.owner.is_some() && self.group.is_some();
         let needs_no_limit = self.mode.is_some() && (has_secret || has_owner_and_group);
@@ -78,6 +83,7 @@ impl DesiredAccess {
     }
 
     /// True if a new file has a secret, and the data does not say who reads it.
+    /// With `whole`, the default owner counts as declared. See [`give_to_folder_owner`] for what follows.
     pub fn lacks_reader(&self) -> bool {
         let has_secret_but_no_group = self.default_mode == 0o600;
         has_secret_but_no_group && self.owner.is_none() && self.mode.is_none() && !self.whole
@@ -114,10 +120,11 @@ impl DesiredAccess {
 
     /// The differences from the access of an existing path.
     pub fn differs(&self, state: &PathState) -> Vec<AttributeDiff> {
+        let (_, found) = state.follow_links();
         let mut differences = Vec::new();
         for part in self.parts_for(state).iter().filter(|part| part.managed) {
             // The data may name an account by its name or by its number. For the mode, both are its text.
-            let (name, number) = state.follow_links().1.part(part.name);
+            let (name, number) = found.part(part.name);
             if name.as_ref() != Some(&part.wanted) && number.as_deref() != Some(to_account_number(&part.wanted)) {
                 differences.push(part.to_diff(name.or(number).as_deref()));
             }
@@ -149,7 +156,8 @@ impl DesiredAccess {
     /// may be the same path with its symlinks resolved.
     pub fn build_change(&self, path: &str, real: &str, state: &PathState) -> ResourceChange {
         let attributes = self.differs(state);
-        let arguments = self.script_arguments(state, Some(state.follow_links().1));
+        let (_, found) = state.follow_links();
+        let arguments = self.script_arguments(state, Some(found));
         ResourceChange {
             title: format!("set {} of {path}{}", format_attribute_names(&attributes), state.format_through(path)),
             diff: ResourceDiff { attributes, text: None },
@@ -199,7 +207,8 @@ impl DesiredAccess {
 pub fn give_to_folder_owner(change: &mut ResourceChange, path: &str, state: &PathState, facts: &Facts) {
     let Ok(folder) = facts.read::<PathState>(&path::request_parent(path)) else { return };
     let (session_uid, _) = &state.me;
-    let owner = match folder.follow_links().1.part("owner") {
+    let (_, folder_access) = folder.follow_links();
+    let owner = match folder_access.part("owner") {
         // The new file gets that owner anyway.
         (_, Some(number)) if number == *session_uid => return,
         // Only root can give a file away.

@@ -1,4 +1,8 @@
 //! `package`: installed, removed, purged, the latest or a given version, with the node's own package tool.
+//!
+//! The answers in `debconf` count only when apt first sets a package up. If the declaration changes later, they are *late*.
+//! `find_debconf_obstacle` then refuses the answers that are new. debconf forgets passwords, so a password is known to be
+//! new only if the declaration has nothing but `debconf`. Otherwise, `warn` gives a warning about it.
 
 use super::debconf_answers::DebconfAnswers;
 use super::installed_package::{InstalledPackage, PackageFact, PackageState};
@@ -140,6 +144,7 @@ impl Resource for PackageResource {
         // A plausible version is enough: `1.2` for `1.2*`, and `0` if nothing is known.
         let version = wanted.as_ref().or(installed).map_or("0", String::as_str).replace('*', "");
 
+        // Replace what the node has reported: with nothing after a removal, otherwise with the tool's line for `version`.
         fact.presence = None;
         fact.lines.clear();
         if !self.attributes.ensure.removes() {

@@ -17,6 +17,7 @@ use suil_base::core::OrderBy;
 pub struct NodeMemory {
     /// Unless the list is readable, `managed` and all entries are empty.
     pub list_state: ListState,
+    /// The resources that suil manages. Each is recorded as *made* by suil, or as *found*: it existed before.
     pub managed: ManagedList,
     /// The invalid lines of the list. Their resources count as found.
     pub broken_lines: Vec<String>,
@@ -26,18 +27,25 @@ pub struct NodeMemory {
     pub workspaces: Vec<StoredEntry<WorkspaceIdentity>>,
     /// The oldest first.
     pub runs: Vec<StoredEntry<AppliedRun>>,
+    /// The runs that `suil undo` has taken back.
     pub undone_runs: Vec<StoredEntry<UndoMark>>,
+    /// The values that runs had set before they were taken back.
     pub undone_values: Vec<StoredEntry<UndoneValues>>,
     pub undo_authors: Vec<StoredEntry<UndoAuthor>>,
+    /// Each `suil undo` that has begun its operations, but not ended them.
     pub unfinished_undos: Vec<StoredEntry<UnfinishedUndo>>,
     /// Which run has last changed each *subject*, such as `path /etc/motd`. The oldest note is first: an undo or a new
     /// name of the node may leave several.
     pub notes: BTreeMap<String, Vec<StoredEntry<AppliedNote>>>,
     /// The declared triggers, such as `restart_on`, by the resource whose change causes them.
     pub triggers: BTreeMap<ResourceId, Vec<StoredEntry<RememberedTrigger>>>,
+    /// The changes that have triggered a command which has not run yet.
     pub pending_causes: Vec<StoredEntry<PendingCause>>,
+    /// The edits of parts of files, such as a `line`, so that suil can revert them once they have left the data.
     pub edits: Vec<StoredEntry<RememberedEdit>>,
+    /// For files with secrets: the digests of the lines that plans have shown, and so may show again.
     pub public_lines: Vec<StoredEntry<PublicLines>>,
+    /// The commands that set something up, so that a plan can report them once they have left the data.
     pub setup_commands: Vec<StoredEntry<SetupCommand>>,
     /// The roles and modules of the node. An undo or a new name of the node may leave several entries.
     pub makeups: Vec<StoredEntry<NodeMakeup>>,
@@ -49,6 +57,7 @@ pub struct NodeMemory {
     pub pending_triggers: Result<Option<TriggersByModule>, String>,
     /// The JSON of the unproven runs, or why it cannot be read, by the [`build_node_key`] of each name of the node that has any.
     pub(super) unproven_runs: BTreeMap<String, Result<String, String>>,
+    /// The lines of the list from which the entries above were read.
     entry_lines: EntryLines,
 }
 
@@ -183,9 +192,11 @@ impl NodeMemory {
             || self.find_note(&name_secret_edit_subject(path)).is_some()
     }
 
+    /// True if any file has a note about an edit with a secret.
     pub fn has_secret_edits(&self) -> bool {
-        let start = name_secret_edit_subject("");
-        self.notes.range(start.clone()..).next().is_some_and(|(subject, _)| subject.starts_with(&start))
+        // The subjects are sorted, so if any has this prefix, the first one at or after the prefix has it.
+        let prefix = name_secret_edit_subject("");
+        self.notes.range(prefix.clone()..).next().is_some_and(|(subject, _)| subject.starts_with(&prefix))
     }
 
     pub fn find_public_lines(&self, path: &str) -> Option<&PublicLines> {
