@@ -1,5 +1,6 @@
 //! The encryption of one value for the data files.
 
+use super::random_password::generate_password;
 use crate::commands::CliResult;
 use crate::commands::read_stdin::read_stdin;
 use crate::project::workspace::recipient_lists::{RecipientLists, has_several_lists};
@@ -26,12 +27,15 @@ pub struct EncryptValueOptions {
     /// Read the value from stdin, byte for byte
     #[arg(long)]
     from_stdin: bool,
+    /// Encrypt a new random password of 32 letters and digits, without showing it
+    #[arg(long, conflicts_with_all = ["value", "from_stdin"])]
+    generate: bool,
     /// Encrypt for the recipients of this data file; needed if environments have their own recipients
     #[arg(long, value_name = "FILE")]
     file: Option<PathBuf>,
 }
 
-/// Prints the value encrypted. Without a value, reads it from stdin if `from_stdin` is set, else asks for it.
+/// Prints the value encrypted. Without a value, generates it, reads it from stdin, or asks for it.
 pub fn encrypt_value(options: EncryptValueOptions, context: &CliContext) -> CliResult {
     let (settings, workspace) = read_settings_and_workspace(context)?;
     let recipients = choose_recipients(&settings, workspace.as_ref(), options.file.as_deref())?;
@@ -44,6 +48,7 @@ pub fn encrypt_value(options: EncryptValueOptions, context: &CliContext) -> CliR
 
     let plaintext = match options.value {
         Some(value) => Zeroizing::new(value.into_bytes()),
+        None if options.generate => generate_password()?,
         None if options.from_stdin => read_stdin()?,
         None => {
             let instead = "pipe the value in with `--from-stdin`";

@@ -7,4 +7,5 @@ pub mod generate_key;
 pub mod key_settings;
 pub mod list_secrets;
 mod new_readers;
+mod random_password;
 pub mod rekey_secrets;

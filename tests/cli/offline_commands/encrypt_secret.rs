@@ -23,6 +23,25 @@ fn what_goes_in_comes_out_byte_for_byte() {
 }
 
 #[test]
+fn a_generated_password_is_new_each_time_and_is_not_shown() {
+    let mut passwords = Vec::new();
+    for format in ["text", "json"] {
+        let output = create_keyed_sandbox().run(&["-vv", "encrypt", "--generate", "--output", format]).expect(0);
+        let marker = output.stdout.split(['"', '\n']).find(|part| part.starts_with("!ENC[")).expect("a secret");
+
+        let password = create_keyed_sandbox().run(&["decrypt", marker]).expect(0).stdout;
+        assert_eq!(password.len(), 32);
+        assert!(!output.stdout.contains(&password) && !output.stderr.contains(&password), "{output:?}");
+        passwords.push(password);
+    }
+    assert_ne!(passwords[0], passwords[1]);
+
+    for other in ["hunter22", "--from-stdin"] {
+        create_keyed_sandbox().run(&["encrypt", "--generate", other]).expect(64);
+    }
+}
+
+#[test]
 fn an_empty_secret_is_refused() {
     let want = "suil: nothing to encrypt: the secret is empty\n";
     create_keyed_sandbox().input("").run(&["encrypt", "--from-stdin"]).is(1, "", want);
