@@ -109,3 +109,30 @@ fn an_inner_mount_follows_the_outer_one_now_and_in_fstab() {
         assert_eq!(found, "/srv/m/in\n/srv/m\n/srv/m/in\n");
     }
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_tmpfs_gets_the_owner_of_its_folder_and_a_prune_keeps_its_files() {
+    prepare_node(NODE, "");
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role(
+        "modules: [resources]
+resources:
+  directory /srv/cache: {owner: www-data, mode: '0750'}
+  mount /srv/cache: {source: tmpfs, type: tmpfs}
+",
+    );
+    workspace.apply(NODE, 0);
+    let read_state = || run_on_node(NODE, "stat -c '%U %a' /srv/cache; ls /srv/cache; findmnt -no FSTYPE /srv/cache");
+    run_on_node(NODE, "touch /srv/cache/data");
+    assert_eq!(read_state().trim(), "www-data 750\ndata\ntmpfs");
+
+    workspace.role("modules: [resources]\n");
+    let prune = || workspace.suil(&["apply", "--node", NODE, "--confirm", "--prune"]).expect(0).stdout;
+    assert!(prune().contains("stays: its files are only in memory"));
+    assert_eq!(read_state().trim(), "www-data 750\ndata\ntmpfs");
+
+    run_on_node(NODE, "rm /srv/cache/data");
+    prune();
+    assert_eq!(run_on_node(NODE, "findmnt /srv/cache; grep /srv/cache /etc/fstab; true").trim(), "");
+}

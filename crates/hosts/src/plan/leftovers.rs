@@ -184,7 +184,11 @@ impl Leftovers {
                 RemovalGuard::ForeignContent => own_digests = list_own_digests(list, id.name()),
                 RemovalGuard::Always(reason) => kept = Some(reason),
                 // The facts decide about the others.
-                RemovalGuard::Never | RemovalGuard::Login(_) | RemovalGuard::Entries | RemovalGuard::Refusal(_) => {}
+                RemovalGuard::Never
+                | RemovalGuard::Login(_)
+                | RemovalGuard::Entries
+                | RemovalGuard::VolatileEntries(_)
+                | RemovalGuard::Refusal(_) => {}
             }
             found.push(Leftover {
                 id: id.clone(),
@@ -263,6 +267,11 @@ impl Leftovers {
             };
             let reason = match leftover.guard {
                 RemovalGuard::Refusal(reason) if is_refused(removal, facts, &self.declared) => reason,
+                RemovalGuard::VolatileEntries(is_volatile) if is_volatile(removal, facts) && is_full() => {
+                    // It is empty after the next boot at the latest, and a later prune removes it then.
+                    self.postponed.insert(leftover.id.clone());
+                    "its files are only in memory"
+                }
                 RemovalGuard::Entries if is_full() => "not empty",
                 RemovalGuard::Entries if reject_mounts(removal, facts, &earlier).is_err() => "a mount point",
                 _ if removal.claim().is_some() && is_refused(removal, facts, &self.declared) => "the path has changed",
@@ -312,7 +321,7 @@ impl Leftovers {
 
     /// The facts that show whether the leftovers still exist.
     pub fn requests(&self) -> Vec<FactRequest> {
-        let folders = self.found.iter().filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries));
+        let folders = self.found.iter().filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries | RemovalGuard::VolatileEntries(_)));
         let paths = self.removed_paths();
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());

@@ -1,6 +1,7 @@
 //! The order of mounts: a folder is mounted before anything is put into it, whichever modules declare the two.
 
 use super::module_input::{ModuleInput, OrderEntry, list_entries, split_inputs};
+use crate::resource::files::directory::sets_folder_access;
 use crate::resource::path::is_below;
 use crate::resource::{Facts, MountOrder, PlannedEffects, Resource, find_kind, is_mount};
 use std::sync::Arc;
@@ -47,6 +48,7 @@ impl OrderEntry<'_> {
         let (Some(own), Some(other)) = (self.resource, earlier.resource) else { return false };
         let is_implied = match find_kind(other.kind()).map(|kind| kind.mount_order) {
             _ if is_mount(&**other) => waits_for_mount(&**own, &**other),
+            _ if is_mount(&**own) && own.name() == other.name() && waits_for_mount(&**other, &**own) => return false,
             Some(MountOrder::Device) => true,
             Some(MountOrder::Tool) => self.module == earlier.module,
             Some(MountOrder::Owner) => !is_mount(&**own) && own.claim().is_some(),
@@ -61,7 +63,8 @@ impl OrderEntry<'_> {
 /// True if `resource` must come after `mount`. Folders are unmounted from the inside out.
 fn waits_for_mount(resource: &dyn Resource, mount: &dyn Resource) -> bool {
     if resource.name() == mount.name() {
-        false
+        // The mount would hide the owner and the mode of its folder.
+        mount.is_wanted() && sets_folder_access(resource)
     } else if resource.uses_path(mount.name()) {
         mount.is_wanted() && resource.is_wanted()
     } else {
@@ -110,6 +113,14 @@ mod tests {
         assert_eq!(plan_titles(&[&["mount /ab", a]]), "mount /ab, mount /a");
         let gone = ["mount /old ensure: absent", "mount /old/b ensure: absent"];
         assert_eq!(plan_titles(&[&gone]), "unmount /old/b, unmount /old");
+    }
+
+    #[test]
+    fn a_folder_gets_its_mode_after_the_mount_and_nothing_else() {
+        for written in [["directory /a mode: '0750'", "mount /a"], ["mount /a", "directory /a mode: '0750'"]] {
+            assert_eq!(plan_titles(&[&written]), "mount /a, set mode of /a");
+        }
+        assert_eq!(plan_titles(&[&["mount /a", "directory /a {}"]]), "mount /a");
     }
 
     #[test]

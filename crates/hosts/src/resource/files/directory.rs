@@ -1,8 +1,8 @@
-//! `directory`: owner, group and mode of a folder. Missing parent folders are created.
+//! `directory`: a folder and its "access", which is its owner, group and mode. Missing parent folders are created.
 
 use super::ChangeResult;
 use super::access_below::AccessBelow;
-use super::file::FileResource;
+use super::file::{FileResource, format_attribute_names};
 use super::file_access::DesiredAccess;
 use super::folder_content::{ExclusiveFolder, PathList};
 use crate::impl_declared;
@@ -23,6 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
     tools: &[],
     failure: FailedChange::Partial,
     undo: UndoRule::BY_CHANGE,
+    // A folder that has left the data can be pruned, unless it is a mount point or contains more than the run removes.
     removal: Some(RemovalRule::by_ensure(RemovalTurn::Folders, RemovalGuard::Entries)),
     mount_order: MountOrder::ByPath,
 };
@@ -66,7 +67,9 @@ struct DirectoryResource {
     present: bool,
     /// True if `absent` removes the folder with its content, and not only an empty folder.
     purge: bool,
+    /// For `recursive`: the access of everything in the folder.
     below: Option<AccessBelow>,
+    /// For `only`: the paths that may stay in the folder.
     only: Option<ExclusiveFolder>,
 }
 
@@ -93,7 +96,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
             .expected("expected one of the two"));
     }
 
-    let access = DesiredAccess::new(ownership, mode, DEFAULT_MODE, false);
+    // An existing folder keeps the values that the data does not set.
+    let enforces_defaults = false;
+    let access = DesiredAccess::new(ownership, mode, DEFAULT_MODE, enforces_defaults);
     if recursive && access.given().is_empty() {
         return Err(from
             .attribute_problem("recursive", "is set, but changes nothing")
@@ -180,11 +185,17 @@ impl Resource for DirectoryResource {
         }
 
         path::reject_stray_link(self, &state)?;
+        if effects.has(&Effect::Mounted(self.name().to_owned())) {
+            return self.adjust_new_mount(&state, facts);
+        }
+
+        // The plan assumes that the `creates` of an earlier command is a file. It may be this folder, so
+        // its creation is planned.
         if state.is_type_guessed && state.kind == PathType::File {
             state.kind = PathType::Missing;
         }
         match state.follow_links().0 {
-            // A broken symlink is in the way.
+            // A broken symlink also leads to `Missing`, but it is in the way, and the last arm refuses it.
             PathType::Missing if state.kind == PathType::Missing => self.create(&state, facts, effects),
             PathType::Directory => self.update(&state, facts, effects, force),
             other => Err(path::wrong_type_problem(self, &state.kind, other)),
@@ -231,6 +242,11 @@ pub fn find_exclusive_folder(resource: &dyn Resource) -> Option<&ExclusiveFolder
     resource.downcast::<DirectoryResource>()?.only.as_ref()
 }
 
+/// True for a `directory` that gives its folder an owner, a group or a mode.
+pub fn sets_folder_access(resource: &dyn Resource) -> bool {
+    resource.downcast::<DirectoryResource>().is_some_and(|folder| folder.present && !folder.access.given().is_empty())
+}
+
 /// The common part of the changes that create a folder or its parents.
 fn begin_creation(folder: &str, attributes: Vec<AttributeDiff>) -> ResourceChange {
     ResourceChange {
@@ -263,9 +279,11 @@ impl DirectoryResource {
         // An earlier operation may bring the folder with a content.
         if effects.is_filled(self.name()) {
             if let Some(below) = &self.below {
-                changes.extend(below.compare(self, facts, true)?);
+                let force = true;
+                changes.extend(below.compare(self, facts, force)?);
             }
             if let Some(only) = &self.only {
+                // For a `tree`, the folders that suil once created empty stay, since git does not store empty folders.
                 let only = only.spare_formerly_empty(&NodeMemory::read(facts).managed);
                 changes.push(only.build_expected_removal(effects));
             }
@@ -273,10 +291,33 @@ impl DirectoryResource {
         Ok(changes)
     }
 
+    /// The facts are about the folder that an earlier operation mounts over. Only what the data gives is set, because the
+    /// filesystem may have an owner and a mode of its own.
+    fn adjust_new_mount(&self, state: &PathState, facts: &Facts) -> ChangeResult {
+        let mut changes = Vec::new();
+        if sets_folder_access(self) {
+            let (path, attributes) = (self.name(), self.access.given());
+            let script = format!("set_given_access {} {}\n", shell::quote(path), self.access.format_given());
+            changes.push(ResourceChange {
+                title: format!("set {} of {path}", format_attribute_names(&attributes)),
+                diff: ResourceDiff { attributes, text: None },
+                action: OperationAction::script(script),
+                undo: Undo::saves([NodeState::Access(path.to_owned())]),
+                guards_access: state.is_access_path(path),
+                ..ResourceChange::default()
+            });
+        }
+        if let Some(below) = &self.below {
+            changes.extend(below.compare(self, facts, true)?);
+        }
+        Ok(changes)
+    }
+
     fn update(&self, state: &PathState, facts: &Facts, effects: &PlannedEffects, force: bool) -> ChangeResult {
         let mut changes = Vec::new();
         if force || !self.access.differs(state).is_empty() {
-            let change = self.access.build_change(self.name(), self.name(), state);
+            let (shown_path, script_path) = (self.name(), self.name());
+            let change = self.access.build_change(shown_path, script_path, state);
             changes.push(ResourceChange { brings: vec![Effect::Path(self.name().to_owned())], ..change });
         }
 
@@ -289,8 +330,9 @@ impl DirectoryResource {
         Ok(changes)
     }
 
-    /// The requests for the parent folders, from the top down. A top-level folder is left out unless it gets the access
-    /// of this folder, since suil never removes one.
+    /// The requests for the parent folders, from the top down. The plan needs to know a missing parent to give it the
+    /// access of this folder, or to record it for a later removal. suil never removes a top-level folder, so that one
+    /// is requested only with `parents`.
     fn request_parents(&self) -> impl Iterator<Item = (&str, FactRequest)> {
         let is_needed = |folder: &&str| self.present && (self.shares_access || !is_top_level(folder));
         let folders = self.parent_folders().into_iter().rev().filter(is_needed);
@@ -339,6 +381,7 @@ impl DirectoryResource {
     fn remove(&self, state: &PathState, facts: &Facts, effects: &PlannedEffects) -> ChangeResult {
         let command = if self.purge { path::RemovalCommand::WholeFolder } else { path::RemovalCommand::EmptyFolder };
         match state.kind {
+            // The removal is planned anyway if an earlier operation may create the folder.
             PathType::Missing => return Ok(path::build_expected_removal(self.name(), effects, command)),
             PathType::Directory => reject_mounts(self, facts, effects)?,
             ref other => return Err(path::wrong_type_problem(self, &state.kind, other)),

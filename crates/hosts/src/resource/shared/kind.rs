@@ -1,6 +1,9 @@
 //! The rules that a kind of resource declares. None has a default, so that a new kind must answer each question.
+//!
+//! Each node keeps a list of the resources that suil manages on it. With that list, `--prune` removes those that have
+//! left the data.
 
-use super::{Attribute, Resource, ResourceAttributes, ResourceChange, ResourceId, UndoRule, build_resource};
+use super::{Attribute, Facts, Resource, ResourceAttributes, ResourceChange, ResourceId, UndoRule, build_resource};
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem};
 
@@ -22,7 +25,8 @@ pub struct ResourceKind {
     pub join: Option<fn(&[ResourceChange]) -> ResourceChange>,
     /// The parts of a node that the resource of this name touches.
     pub footprint: fn(&str) -> Footprint,
-    /// The programs besides sh, coreutils, grep and sed that its changes run on a node, and that its facts do not cover.
+    /// The programs besides sh, coreutils, grep and sed that its changes run on a node. The plan checks that the node has them,
+    /// so a program that the kind's own facts ask about is left out.
     pub tools: &'static [&'static str],
     pub failure: FailedChange,
     pub undo: UndoRule,
@@ -105,7 +109,7 @@ impl Footprint {
         Footprint::of_path(name.split_once(": ").map_or(name, |(path, _)| path))
     }
 
-    /// A path that a tool of the system changes. A name that is no path has none.
+    /// For a resource that a tool of the system changes, such as `mkswap`. Its name is its path, if it begins with a slash.
     pub fn of_tool(name: &str) -> Footprint {
         Footprint { paths: Vec::from_iter(name.starts_with('/').then(|| name.to_owned())), ..Footprint::NODE }
     }
@@ -147,7 +151,7 @@ pub struct RemovalRule {
 }
 
 impl RemovalRule {
-    /// The rule of a kind that is created with the verb for that, and removed with `ensure = "absent"`.
+    /// The usual rule: a change with the verb "create" makes the resource, and `ensure = "absent"` removes it.
     pub const fn by_ensure(turn: RemovalTurn, guard: RemovalGuard) -> RemovalRule {
         RemovalRule { creation: Creation::ByVerb, turn, build: |id| build_absent(id.kind(), id.name(), []), guard }
     }
@@ -169,7 +173,7 @@ pub enum Creation {
     Stated,
 }
 
-/// The order of removals. Removals with the same turn follow the order of the table of kinds.
+/// The stages of a prune, in their order. Within a stage, removals follow the order of the table of kinds.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum RemovalTurn {
     Timers,
@@ -201,6 +205,7 @@ impl RemovalTurn {
 /// The condition under which a resource stays although suil made it.
 #[derive(Clone, Copy, Debug)]
 pub enum RemovalGuard {
+    /// Nothing keeps it: it is always removed.
     Never,
     /// suil may need the resource of this name to log in as this user.
     Login(fn(name: &str, ssh_user: &str) -> bool),
@@ -208,7 +213,9 @@ pub enum RemovalGuard {
     ForeignContent,
     /// The folder is a mount point, or contains more than the run removes.
     Entries,
-    /// Its removal refuses, with this reason, because of something that is not in the data.
+    /// The folder contains more than the run removes, and this function says that the removal would destroy that content.
+    VolatileEntries(fn(&dyn Resource, &Facts) -> bool),
+    /// Planning its removal fails, because something outside the data still uses it. The plan reports it with this reason.
     Refusal(&'static str),
     /// It is never removed. The plan only reports it, with this reason.
     Always(&'static str),

@@ -23,7 +23,7 @@ pub const KIND: ResourceKind = ResourceKind {
     undo: UndoRule::BY_CHANGE,
     removal: Some(RemovalRule {
         build: build_removal,
-        ..RemovalRule::by_ensure(RemovalTurn::Mounts, RemovalGuard::Never)
+        ..RemovalRule::by_ensure(RemovalTurn::Mounts, RemovalGuard::VolatileEntries(is_mounted_in_memory))
     }),
     mount_order: MountOrder::ByPath,
 };
@@ -173,6 +173,12 @@ impl Resource for MountResource {
     }
 }
 
+/// True if the node has a whole tmpfs or ramfs on the folder of this `mount`. Its files are lost when it is unmounted.
+fn is_mounted_in_memory(resource: &dyn Resource, facts: &Facts) -> bool {
+    let fact = resource.downcast::<MountResource>().and_then(|mount| facts.read::<MountFact>(&mount.request()).ok());
+    fact.is_some_and(|fact| fact.root == "/" && ["tmpfs", "ramfs"].contains(&FstabEntry::parse(&fact.now).kind))
+}
+
 /// True if `resource` is a mount on a folder other than `/`.
 pub fn is_mount(resource: &dyn Resource) -> bool {
     resource.downcast::<MountResource>().is_some_and(|mount| mount.name().starts_with('/') && mount.name() != "/")
@@ -210,6 +216,15 @@ impl MountResource {
             MountStep::ReplaceSource => ("unmount the old source and mount", self.call_with_line("mount_anew", "")),
             _ => ("mount", self.call_with_line("mount_set", if self.hide_files { " hide" } else { "" })),
         };
+        let mount_point = self.name().to_owned();
+        let brings = match step {
+            MountStep::Unmount => Vec::new(),
+            MountStep::Mount | MountStep::ReplaceSource => {
+                vec![Effect::Path(mount_point.clone()), Effect::Mounted(mount_point)]
+            }
+            MountStep::Remount | MountStep::OnlySaveLine => vec![Effect::Path(mount_point)],
+        };
+
         ResourceChange {
             verb: match step {
                 MountStep::Unmount => OperationVerb::Remove,
@@ -218,7 +233,7 @@ impl MountResource {
             },
             title: format!("{title} {}", self.name()),
             action: OperationAction::script(script),
-            brings: Vec::from_iter((step != MountStep::Unmount).then(|| Effect::Path(self.name().to_owned()))),
+            brings,
             replaces: vec![ReplacedFile::unseen("/etc/fstab")],
             guards_access: step != MountStep::OnlySaveLine && self.affects_login(fact),
             undo: self.build_undo(step, fact),

@@ -6,6 +6,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 /// An effect of an operation that later comparisons use, so that a dry run works on a new node.
+///
+/// A sorted set has all effects of one variant together, from the one with an empty text on. The `range` calls below use that.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Effect {
     /// A file or folder will exist.
@@ -18,6 +20,8 @@ pub enum Effect {
     Unread(String),
     /// The home of a new user, with the files of /etc/skel.
     Home(String),
+    /// A filesystem is mounted on the folder, which then has the owner and the mode of that filesystem.
+    Mounted(String),
     User(String),
     Group(String),
     /// A package will be installed or upgraded; it may provide files, units, users and commands with any name.
@@ -32,13 +36,14 @@ pub enum Effect {
 /// The effects of the earlier operations of a plan.
 #[derive(Clone, Debug, Default)]
 pub struct PlannedEffects {
+    /// What the changes so far will bring to the node.
     pub brought: BTreeSet<Effect>,
     /// The ids of resources that change in this plan.
     pub changed: BTreeSet<ResourceId>,
     /// The changed resources in order, so that a later module is compared with their result: two modules may own a line each in
     /// one file.
     pub settled: Vec<Arc<dyn Resource>>,
-    /// True if one of them may change files that it does not name.
+    /// True if one of the changed resources may change files that it does not name.
     pub may_have_side_effects: bool,
     /// True if a command of the plan may have run by now, which could change anything.
     pub follows_command: bool,
@@ -64,17 +69,19 @@ impl PlannedEffects {
 
     /// True if the plan installs a new package earlier, other than `name`.
     pub fn any_new_package_but(&self, name: &str) -> bool {
-        let mut first = self.brought.range(Effect::NewPackage(String::new())..).take(2);
-        first.any(|effect| matches!(effect, Effect::NewPackage(new) if new != name))
+        // At most one new package is `name`, so it is enough to look at two.
+        let mut first_two = self.brought.range(Effect::NewPackage(String::new())..).take(2);
+        first_two.any(|effect| matches!(effect, Effect::NewPackage(new) if new != name))
     }
 
     /// True if an earlier operation fills or replaces a folder above `path`.
     pub fn is_filled(&self, path: &str) -> bool {
-        self.is_replaced(path) || list_folders(path).any(|folder| self.has(&Effect::Filled(folder.to_owned())))
+        self.is_replaced(path) || list_folders_above(path).any(|folder| self.has(&Effect::Filled(folder.to_owned())))
     }
 
     /// The folders that earlier operations fill or replace.
     pub fn list_filled(&self) -> impl Iterator<Item = &str> {
+        // `Replaced` directly follows `Filled` in the order of the variants.
         self.brought.range(Effect::Filled(String::new())..).map_while(|effect| match effect {
             Effect::Filled(folder) | Effect::Replaced(folder) => Some(folder.as_str()),
             _ => None,
@@ -94,7 +101,7 @@ impl PlannedEffects {
 
     /// True if an earlier operation replaces a folder above `path`.
     pub fn is_replaced(&self, path: &str) -> bool {
-        list_folders(path).any(|folder| self.has(&Effect::Replaced(folder.to_owned())))
+        list_folders_above(path).any(|folder| self.has(&Effect::Replaced(folder.to_owned())))
     }
 
     /// True for a start file of a shell in the home of a new user.
@@ -128,11 +135,12 @@ impl PlannedEffects {
         let is_named_after_suil =
             path.rsplit('/').next().is_some_and(|name| name.split(['-', '.', '_']).any(|word| word == "suil"));
         let is_of_packages = !is_named_after_suil && !NOT_OF_PACKAGES.iter().any(|folder| path.starts_with(folder));
-        self.is_filled(path) || is_of_packages && self.any_new_package_but("")
+        let has_new_package = self.any_new_package_but("");
+        self.is_filled(path) || (is_of_packages && has_new_package)
     }
 }
 
 /// The folders above a path.
-fn list_folders(path: &str) -> impl Iterator<Item = &str> {
+fn list_folders_above(path: &str) -> impl Iterator<Item = &str> {
     path.match_indices('/').filter_map(|(end, _)| path.get(..end))
 }
