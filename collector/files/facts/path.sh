@@ -4,7 +4,7 @@
 
 # facts_path ID PATH WANT…
 #
-# WANT: `-` no digest; `+` digest and content (up to 1 MiB); a sha256: digest, and content (up to 64 KiB) only where
+# WANT: `-` no digest; `+` digest and content (up to 10 MiB); a sha256: digest, and content (up to 64 KiB) only where
 # it differs; `=` and a sha256: digest only.
 # Fields: type (file, directory, link, other, missing), stat (a raw line), uid and gid of this session; for a link
 # target, to_stat, and stray (why it is not followed); sha256 (empty: none), content; real if the path contains a symlink:

@@ -29,7 +29,7 @@ pub fn check_grant(from: &ResourceAttributes<'_>, mut attributes: GrantAttribute
     check_sql_name(from, "`to`", &attributes.to)?;
     let mut parts = on.split('.').map(str::to_owned);
     let [database, schema, table] = [(); 3].map(|()| parts.next().unwrap_or_default());
-    if parts.next().is_some() || on.ends_with('.') {
+    if parts.next().is_some() || on.ends_with('.') || on.contains("..") {
         return Err(from
             .attribute_problem("on", &format!("is `{}`", on.escape_debug()))
             .expected("expected `database`, `database.schema` or `database.schema.table`"));
