@@ -3,7 +3,7 @@
 
 use super::state_outputs::list_template_lookups;
 use crate::project::CliContext;
-use crate::project::stacks::{layer_options, stack_tree};
+use crate::project::stacks::{host_reads::to_lookup_query, layer_options, stack_tree};
 use crate::project::workspace::workspace_comparison::{NodeLayer, find_node_layers};
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -84,9 +84,7 @@ impl NodeLayerTree<'_> {
                 continue;
             }
             let place = read.at.as_ref().and_then(|at| self.place(at));
-            for provider in
-                fact_dependency::find_nodes_with_module(workspace, &read.nodes, read.role.as_deref(), module)
-            {
+            for provider in fact_dependency::find_looked_up_nodes(workspace, &to_lookup_query(read)) {
                 let what = match modules.list_layer_modules().contains(module) {
                     false => LayerDependencyKind::Fact(read.field.clone()),
                     true => match find_output_layer(all, &provider, &read.field) {

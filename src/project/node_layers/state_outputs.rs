@@ -6,18 +6,18 @@ use super::held_stack::HeldStack;
 use super::layer_facts::{self, LayerOutputs};
 use super::layer_tree::LayerTree;
 use crate::project::CliContext;
-use crate::project::stacks::{layer_options, layer_run, stack_tree, workspace_lookup};
+use crate::project::stacks::{host_reads::to_lookup_query, layer_options, layer_run, stack_tree, workspace_lookup};
 use crate::project::workspace::workspace_comparison::NodeLayer;
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Mask, PlainValue, Problem, Result, parallel_map::parallel_map};
-use suil_base::data::{LookupQuery, yaml_value::LookupSource};
+use suil_base::data::LookupQuery;
 use suil_hosts::catalogue::{Catalogue, FactSource, ModuleFacts, NodeSelection, Workspace};
 use suil_hosts::plan::ModuleSet;
 use suil_hosts::run::HostRunContext;
 use suil_hosts::run::record::facts_folder::FactsFolder;
-use suil_terraform::graph::{Graph, HostRead};
+use suil_terraform::graph::Graph;
 use suil_terraform::layer::RenderContext;
 
 /// The layers whose states a run must read, by their tree and the program of their node.
@@ -29,12 +29,8 @@ type FieldsByLayer = BTreeMap<NodeLayer, Vec<String>>;
 
 /// The lookups in the templates of the layer with this key, as far as they decide which facts are read.
 pub fn list_template_lookups(graph: &Graph, key: &str) -> Vec<Arc<LookupQuery>> {
-    let to_lookup = |read: &HostRead| {
-        let from = if read.facts { LookupSource::Facts } else { LookupSource::Data };
-        let (nodes, roles) = (read.nodes.clone(), read.role.iter().cloned().collect());
-        Arc::new(LookupQuery { nodes, roles, ..LookupQuery::of_own_node(from, read.field.clone()) })
-    };
-    graph.stacks.iter().filter(|stack| stack.key == key).flat_map(|stack| &stack.host_reads).map(to_lookup).collect()
+    let reads = graph.stacks.iter().filter(|stack| stack.key == key).flat_map(|stack| &stack.host_reads);
+    reads.map(to_lookup_query).map(Arc::new).collect()
 }
 
 /// Reads outputs into the facts of a run.

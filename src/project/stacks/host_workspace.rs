@@ -1,5 +1,6 @@
 //! The workspace around a layered tree: which layers read its data, and which of its nodes depend on layers.
 
+use super::host_reads::to_lookup_query;
 use super::stack_tree::{ChangedPaths, StackTree};
 use super::{layer_options, layer_run, workspace_lookup};
 use crate::project::CliContext;
@@ -10,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Mask, PlainValue, Problems, file_tree::FileTree, problem::ProblemKind::Warning};
-use suil_base::git::{GitRepository, is_workspace_path};
+use suil_base::git::{GitRepository, may_concern_nodes};
 use suil_hosts::catalogue::{self, Catalogue, FactDependency, NodeSelection, fact_dependency};
 use suil_terraform::graph::{AffectedSet, Edge, EdgeKind, Graph, GraphHost, Stack, TreePlace, Vertex, VertexKind};
 use suil_terraform::layer::compare::{LayerComparison, LayerDiff};
@@ -64,9 +65,9 @@ impl HostWorkspace {
         let root = self.root.as_path();
         let changed = match &changes.base {
             Some(base) => {
-                GitRepository::containing(root).changes(base)?.iter().any(|change| is_workspace_path(&change.path))
+                GitRepository::containing(root).changes(base)?.iter().any(|change| may_concern_nodes(&change.path))
             }
-            None => self.is_tree_root() && changes.changes.iter().any(|change| is_workspace_path(&change.path)),
+            None => self.is_tree_root() && changes.changes.iter().any(|change| may_concern_nodes(&change.path)),
         };
         let asking: Vec<&Stack> = if changed { self.layers_with_lookups(tree) } else { Vec::new() };
         if asking.is_empty() {
@@ -220,15 +221,7 @@ impl HostWorkspace {
         }
         for stack in graph.stacks.iter().filter(|stack| !stack.external) {
             for read in &stack.host_reads {
-                let role = read.role.as_deref();
-                let nodes = match read.facts {
-                    true => {
-                        let module = read.field.split('.').next().unwrap_or_default();
-                        fact_dependency::find_nodes_with_module(workspace, &read.nodes, role, module)
-                    }
-                    false => fact_dependency::find_nodes_with_field(workspace, &read.nodes, role, &read.field),
-                };
-                for node in nodes {
+                for node in fact_dependency::find_looked_up_nodes(workspace, &to_lookup_query(read)) {
                     let (from, to) = (end(VertexKind::Stack, &stack.key), end(VertexKind::Node, &node));
                     add(from, EdgeKind::ReadsHostData, to, &read.field, read.at.clone());
                 }

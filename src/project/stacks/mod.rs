@@ -2,6 +2,7 @@
 
 pub mod changed_path_list;
 pub mod envelope_keys;
+pub mod host_reads;
 pub mod host_workspace;
 pub mod layer_options;
 pub mod layer_run;

@@ -177,6 +177,8 @@ fn to_lookup_marker(asked: &NodeLookup) -> Result<String, Problem> {
             JsonValue::Bool(b) => b.to_string(),
             JsonValue::Str(text) => quote_yaml(text),
             JsonValue::Number(json_value::JsonNumber::Int(n)) => n.to_string(),
+            // JSON is YAML too, and the parser of lookups judges its content.
+            groups if name == "where" => groups.to_json_line(),
             other => {
                 return Err(Problem::new(format!("`{name}` is {}", other.type_name())).note("expected a string"));
             }

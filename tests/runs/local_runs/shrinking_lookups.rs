@@ -79,3 +79,23 @@ fn what_a_lookup_found_outlives_other_runs_and_a_prune() {
     let ran = sandbox.apply(&["--dry-run"]).expect(0);
     assert!(ran.stderr.contains(WARNING), "{}", ran.stderr);
 }
+
+#[test]
+fn lookups_of_one_field_in_other_modules_or_groups_are_not_compared() {
+    let sandbox = create_pool_workspace();
+    let hierarchy = "['sites/{site}.yaml', 'roles/{role}.yaml', 'nodes/{node}.yaml']";
+    sandbox
+        .write("data/common.yaml", &format!("deployment: {{transport: local, sudo: false}}\nhierarchy: {hierarchy}\n"));
+    sandbox.write("modules/extra/requires.yaml", "");
+    sandbox.write(
+        "data/nodes/web-1.example.com.yaml",
+        "role: web\nsite: berlin\nmodules: [extra]\nnet: {ip: 192.0.2.1}\n",
+    );
+    sandbox.apply(&["--confirm"]).expect(0);
+
+    for option in ["module: extra", "where: {site: berlin}"] {
+        sandbox.data(&format!("pool:\n  of: !LOOKUP {{field: net.ip, role: web, {option}}}\n"));
+        let ran = sandbox.apply(&["--dry-run"]).expect(0);
+        assert!(!ran.stderr.contains("in the last run"), "{option}: {}", ran.stderr);
+    }
+}

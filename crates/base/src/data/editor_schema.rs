@@ -40,6 +40,8 @@ pub fn build_definitions() -> PlainValue {
         "field" => with_description(of_type("string"), "the dotted path to read on each node: `module.key`"),
         "nodes" => with_description(of_type("string"), "a glob of node names; `*` matches all"),
         "role" => with_description(names(), "only nodes with one of these roles"),
+        "module" => with_description(names(), "only nodes with one of these modules"),
+        "where" => with_description(of_type("object"), "only nodes in these groups, such as `{site: berlin}`"),
         "environment" => with_description(names(), "these environments or `all`, instead of the reading node's own"),
         "same" => with_description(names(), "only nodes on which these values are those of the reading node"),
         "fields" => with_description(of_type("object"), "a mapping for each node: its keys, with their dotted paths"),

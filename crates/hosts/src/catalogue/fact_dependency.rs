@@ -1,7 +1,6 @@
 //! Finds nodes that must wait for others, because their data reads facts that a run changes.
 
-use super::environments::sees_environment;
-use super::name_glob::NameGlob;
+use super::lookup::LookupSelector;
 use super::node_file::NodeFile;
 use super::node_selection::{NodeSelection, select_nodes};
 use super::output_nodes::NodeOutput;
@@ -71,12 +70,8 @@ pub fn find_fact_dependencies(
             continue;
         };
         let mut found = |key: &str, lookup: &LookupQuery, place: Place| {
-            let glob = NameGlob::new(&lookup.nodes);
-            let fits = |other: &&&NodeFile| {
-                let role = lookup.roles.is_empty() || lookup.roles.iter().any(|role| other.roles.contains(role));
-                let is_seen = sees_environment(lookup, node_file.environment.as_deref(), other.environment.as_deref());
-                role && is_seen && glob.matches(&other.name) && other.name != node_file.name
-            };
+            let selector = LookupSelector::new(workspace, lookup, node_file.environment.as_deref());
+            let fits = |other: &&&NodeFile| other.name != node_file.name && selector.selects(other).unwrap_or(false);
             for field in list_fact_paths(lookup).filter(|_| lookup.self_ != SelfInclusion::Only) {
                 let module = field.split('.').next().unwrap_or_default();
                 for provider in providers.get(module).into_iter().flatten().filter(fits) {
@@ -133,46 +128,35 @@ fn find_list_dependencies(
     needs
 }
 
-/// The nodes that match a pattern, and a role if one is given, and have a module; by name.
-pub fn find_nodes_with_module(workspace: &Workspace, nodes: &str, role: Option<&str>, module: &str) -> Vec<String> {
-    let glob = NameGlob::new(nodes);
-    let has = |name: &&str| {
-        let node_file = workspace.node_file(name).ok().filter(|card| role.is_none_or(|role| card.roles.contains(role)));
-        node_file
-            .and_then(|card| card.lookup_layers(workspace).ok())
-            .is_some_and(|view| view.modules.iter().any(|m| **m == *module))
-    };
-    workspace.node_names().filter(|name| glob.matches(name)).filter(has).map(str::to_owned).collect()
+/// The nodes that the lookup of a Terraform layer reads, and that have its field; by name. Broken nodes are left out.
+pub fn find_looked_up_nodes(workspace: &Workspace, lookup: &LookupQuery) -> Vec<String> {
+    let selector = LookupSelector::new(workspace, lookup, None);
+    let names = workspace.node_names().filter(|name| selector.matches_name(name));
+    let nodes = names.filter_map(|name| workspace.node_file(name).ok());
+    let selected = nodes.filter(|node| selector.selects(node).unwrap_or(false));
+    selected.filter(|node| may_have_field(workspace, node, lookup)).map(|node| node.name.to_string()).collect()
 }
 
-/// The nodes that match a pattern, and a role if one is given, and have a value under a dotted path; by name. The value
-/// may be a lookup or a secret.
-pub fn find_nodes_with_field(workspace: &Workspace, nodes: &str, role: Option<&str>, field: &str) -> Vec<String> {
-    let glob = NameGlob::new(nodes);
-    let (top, rest) = field.split_once('.').unwrap_or((field, ""));
-    let has = |name: &&str| {
-        let Some(node_file) =
-            workspace.node_file(name).ok().filter(|card| role.is_none_or(|role| card.roles.contains(role)))
-        else {
-            return false;
-        };
-        if matches!(top, "role" | "roles" | "modules") || node_file.find_group(top).is_some() {
-            return true;
+/// True if the node has the module of a fact, or a value in its data. The value may be a lookup or a secret.
+fn may_have_field(workspace: &Workspace, node: &NodeFile, lookup: &LookupQuery) -> bool {
+    let (top, rest) = lookup.field.split_once('.').unwrap_or((&lookup.field, ""));
+    let layers = node.lookup_layers(workspace);
+    if lookup.from == LookupSource::Facts {
+        return layers.is_ok_and(|layers| layers.modules.iter().any(|module| module == top));
+    }
+    if matches!(top, "role" | "roles" | "modules") || node.find_group(top).is_some() {
+        return true;
+    }
+
+    let Ok(Some(section)) = layers.and_then(|layers| layers.slice(workspace, &node.name, top)) else { return false };
+    let mut value = &section;
+    for key in rest.split('.').filter(|key| !key.is_empty()) {
+        match value.get(key) {
+            Some(next) => value = next,
+            None => return matches!(value.kind, YamlKind::Lookup(_)),
         }
-        let slice = node_file.lookup_layers(workspace).and_then(|view| view.slice(workspace, name, top)).ok().flatten();
-        let path = rest.split('.').filter(|key| !key.is_empty());
-        slice.is_some_and(|slice| {
-            let mut value = &slice;
-            for key in path {
-                match value.get(key) {
-                    Some(next) => value = next,
-                    None => return matches!(value.kind, YamlKind::Lookup(_)),
-                }
-            }
-            true
-        })
-    };
-    workspace.node_names().filter(|name| glob.matches(name)).filter(has).map(str::to_owned).collect()
+    }
+    true
 }
 
 /// The nodes that have one of these modules, by name.

@@ -21,7 +21,7 @@ use std::sync::Arc;
 use suil_base::core::{FileStamp, ScanTime, file};
 
 /// Increased when the format of the cache changes.
-const VERSION: u32 = 18;
+const VERSION: u32 = 19;
 
 const GRAPH: &str = "graph";
 const CODE: &str = "graph-code";

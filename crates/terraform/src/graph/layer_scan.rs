@@ -380,9 +380,23 @@ fn to_host_read(inspection: &LayerInspection, asked: &NodeLookup) -> HostRead {
         field: asked.field.clone(),
         nodes: text("nodes").unwrap_or("*").to_owned(),
         role: role.map(str::to_owned),
+        module: text("module").map(str::to_owned),
+        groups: asked.keys.get("where").map(list_groups).unwrap_or_default(),
+        environment: text("environment").map(str::to_owned),
         facts: text("from") == Some("facts"),
         at,
     }
+}
+
+/// The keys of `where`, each with its one or several values.
+fn list_groups(conditions: &JsonValue) -> Vec<(String, Vec<String>)> {
+    let JsonValue::Map(conditions) = conditions else { return Vec::new() };
+    let to_name = |value: &JsonValue| value.as_str().map_or_else(|| value.to_json_line(), str::to_owned);
+    let list_names = |value: &JsonValue| match value {
+        JsonValue::List(items) => items.iter().map(to_name).collect(),
+        one => vec![to_name(one)],
+    };
+    conditions.iter().map(|(key, value)| (key.clone(), list_names(value))).collect()
 }
 
 /// The place of a lookup: the line with one of these calls that `fits` best.

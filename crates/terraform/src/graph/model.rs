@@ -150,6 +150,10 @@ pub struct HostRead {
     /// The pattern of the nodes' names.
     pub nodes: String,
     pub role: Option<String>,
+    pub module: Option<String>,
+    /// The keys of `where`, each with its values.
+    pub groups: Vec<(String, Vec<String>)>,
+    pub environment: Option<String>,
     /// True if it reads facts of nodes, not their data.
     pub facts: bool,
     /// Its place, if the line is known.

@@ -6,8 +6,22 @@ use super::own_value_tags::is_dotted_path;
 use crate::core::{Place, Problem, Problems, nearest::find_nearest};
 
 /// The keys of a `!LOOKUP`.
-pub const LOOKUP_OPTIONS: [&str; 12] =
-    ["field", "nodes", "role", "ip", "format", "self", "from", "required", "one", "fields", "same", "environment"];
+pub const LOOKUP_OPTIONS: [&str; 14] = [
+    "field",
+    "nodes",
+    "role",
+    "module",
+    "where",
+    "ip",
+    "format",
+    "self",
+    "from",
+    "required",
+    "one",
+    "fields",
+    "same",
+    "environment",
+];
 
 /// Parses the mapping of a `!LOOKUP` at `place`. `key` is the key of the lookup, for messages.
 pub fn parse(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery, Problems> {
@@ -27,6 +41,8 @@ pub fn parse(node: &TaggedValue, place: Place, key: &str) -> Result<LookupQuery,
         same: read.read_names("same"),
         nodes: read.text("nodes").unwrap_or_else(|| "*".to_owned()),
         roles: read.read_names("role"),
+        modules: read.read_names("module"),
+        groups: read.read_groups(),
         environments: read.read_names("environment"),
         ip: read.read_choice("ip", &[("v4", IpFilter::V4), ("v6", IpFilter::V6), ("any", IpFilter::Any)]),
         format: read.format(),
@@ -61,6 +77,13 @@ fn not_a_mapping_problem(node: &TaggedValue, place: Place, key: &str) -> Problem
         .at(place)
         .expected(format!("expected a mapping, found {found}"))
         .help(format!("write `!LOOKUP {{field: {field}}}`, or `!VALUE {field}` for the value of the same node"))
+}
+
+/// A number counts as its text, as it does in the file of a node.
+fn read_group_name(value: &YamlValue) -> Option<String> {
+    let scalar = value.scalar()?;
+    let is_name = matches!(scalar.resolved, ResolvedScalar::Str | ResolvedScalar::Int(_)) && !scalar.text.is_empty();
+    is_name.then(|| scalar.text.to_string())
 }
 
 struct LookupParser<'a> {
@@ -125,6 +148,30 @@ impl LookupParser<'_> {
             self.refuse(option, place, "a name or a list of names", "another list");
         }
         names
+    }
+
+    /// The keys of `where`, each with one name or a list of them.
+    fn read_groups(&mut self) -> Vec<(String, Vec<String>)> {
+        const EXPECTED: &str = "keys of node files with their values, such as `{site: berlin}`";
+        let Some(value) = self.value("where", EXPECTED) else { return Vec::new() };
+        let Some(map) = value.map().filter(|map| !map.is_empty()) else {
+            let found = if value.map().is_some() { "none" } else { value.type_name() };
+            self.refuse("where", value.place, EXPECTED, found);
+            return Vec::new();
+        };
+
+        let mut groups = Vec::new();
+        for (key, entry) in map {
+            let items = entry.value.list().unwrap_or(std::slice::from_ref(&entry.value));
+            match items.iter().map(read_group_name).collect::<Option<Vec<_>>>() {
+                Some(names) if !names.is_empty() => groups.push((key.to_string(), names)),
+                _ => {
+                    let found = if entry.value.list().is_some() { "another list" } else { entry.value.type_name() };
+                    self.refuse("where", entry.value.place, "a name or a list of names", found);
+                }
+            }
+        }
+        groups
     }
 
     fn read_fields(&mut self) -> Vec<(String, String)> {

@@ -1,12 +1,11 @@
 //! Answers each lookup once for all nodes that share its marker.
 
-use super::super::environments::sees_environment;
 use super::super::fact_store::{ModuleFacts, PROBE};
-use super::super::name_glob::NameGlob;
 use super::super::node_file::NodeFile;
 use super::super::workspace::Workspace;
 use super::fact_sources::FactSource;
 use super::lookup_formatter::{self, LookupFormatter, SecretOpener};
+use super::lookup_selector::LookupSelector;
 use super::node_values::{FoundValue, NodeValues};
 use super::{LookupAnswer, LookupResult, NodeLookups, fact_path, to_address};
 use std::collections::{BTreeSet, HashMap, HashSet};
@@ -120,7 +119,7 @@ impl LookupCache {
             self.problems.push(problem);
             return Arc::new(self.finish(open, Vec::new(), known));
         }
-        self.check_roles(&mut open);
+        self.check_names(&mut open);
         self.problems.extend(workspace.check_lookup_environments(lookup, place));
         self.trail.push((key.clone(), lookup.field.clone(), place));
         let mut nodes = match alone {
@@ -181,15 +180,9 @@ impl LookupCache {
         }
     }
 
-    /// Reports each role that does not exist, also with `required: no`. That allows only a role without nodes.
-    fn check_roles(&mut self, open: &mut OpenLookup<'_>) {
-        let OpenLookup { workspace, query, place, .. } = *open;
-        let is_unknown = |role: &&String| workspace.role_names().is_ok_and(|mut all| all.all(|name| name != *role));
-
-        for role in query.roles.iter().filter(is_unknown) {
-            let (Ok(problem) | Err(problem)) = workspace.unknown_role_problem(role);
-            let problem = problem.at(place).expected("expected the name of a role in `role`");
-
+    /// Reports each role, module and group that does not exist.
+    fn check_names(&mut self, open: &mut OpenLookup<'_>) {
+        for problem in LookupSelector::new(open.workspace, open.query, None).find_unknown_names(open.place) {
             open.used.is_broken = true;
             if !self.problems.contains(&problem) {
                 self.problems.push(problem);
@@ -218,25 +211,8 @@ impl LookupCache {
         open: &OpenLookup<'_>,
         names: impl IntoIterator<Item = &'a str>,
     ) -> Vec<Arc<NodeFile>> {
-        let (glob, roles) = (NameGlob::new(&open.query.nodes), &open.query.roles);
-        let mut nodes = Vec::new();
-        for name in names.into_iter().filter(|name| glob.matches(name)) {
-            // A broken file that names no environment may be one of this environment.
-            let environment = open.workspace.find_environment(name);
-            let is_seen = sees_environment(open.query, open.environment.as_deref(), environment.as_deref());
-            if !is_seen && (environment.is_some() || open.workspace.node_file(name).is_ok()) {
-                continue;
-            }
-
-            match open.workspace.node_file(name) {
-                Ok(node) if roles.is_empty() || roles.iter().any(|role| node.roles.contains(role)) => nodes.push(node),
-                // Its key `role` may be misspelt.
-                Ok(node) if node.roles.first().is_none() => self.problems.extend(node.layer.problems.iter().cloned()),
-                Ok(node) => self.problems.extend(check_misspelt_role(open, &node)),
-                Err(problems) => self.problems.extend(problems),
-            }
-        }
-        nodes
+        let selector = LookupSelector::new(open.workspace, open.query, open.environment.as_deref());
+        selector.list_nodes(names, open.place, &mut self.problems)
     }
 
     fn list_group(&mut self, open: &mut OpenLookup<'_>, marker: &MarkerKey, group: &str) -> Vec<Arc<NodeFile>> {
@@ -425,18 +401,4 @@ fn describe_defaults(lookup: &LookupQuery, place: Place, nodes: &[Arc<str>]) -> 
         .at(place)
         .help("check that the longer list grants no access that you do not want");
     Some((field.clone(), problem))
-}
-
-/// A node whose role does not exist would drop out of the lookup of the role that was meant.
-fn check_misspelt_role(open: &OpenLookup<'_>, node: &NodeFile) -> Option<Problem> {
-    let is_near = |role: &&str| find_nearest(role, open.query.roles.iter().map(String::as_str)).is_some();
-    let is_unknown = |role: &&str| open.workspace.role_names().is_ok_and(|mut all| all.all(|name| name != *role));
-    let role = node.roles.iter().filter(is_near).find(is_unknown)?;
-
-    let (Ok(problem) | Err(problem)) = open.workspace.unknown_role_problem(role);
-    Some(
-        problem
-            .at(node.role_place)
-            .note_at(format!("so node `{}` would be missing in the lookup at", node.name), open.place),
-    )
 }

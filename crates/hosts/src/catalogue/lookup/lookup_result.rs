@@ -45,6 +45,9 @@ impl LookupResult {
     pub fn key(&self) -> String {
         let LookupQuery { field, nodes, roles, ip, from, .. } = &*self.lookup;
         let (roles, environments) = (roles.join(","), self.lookup.environments.join(","));
+        let modules = self.lookup.modules.join(",");
+        let groups = self.lookup.groups.iter().map(|(key, names)| format!("{key}:{}", names.join(",")));
+        let groups = Vec::from_iter(BTreeSet::from_iter(groups)).join(";");
         let ip = ip.map(|ip| match ip {
             IpFilter::V4 => "v4",
             IpFilter::V6 => "v6",
@@ -53,6 +56,8 @@ impl LookupResult {
         let parts = [
             ("nodes", Some(nodes.as_str()).filter(|nodes| *nodes != "*")),
             ("role", Some(roles.as_str()).filter(|roles| !roles.is_empty())),
+            ("module", Some(modules.as_str()).filter(|modules| !modules.is_empty())),
+            ("where", Some(groups.as_str()).filter(|groups| !groups.is_empty())),
             ("same", Some(self.group.as_str()).filter(|group| !group.is_empty())),
             ("environment", self.environment().or(Some(&*environments).filter(|names| !names.is_empty()))),
             ("ip", ip),
