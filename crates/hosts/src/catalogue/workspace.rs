@@ -291,6 +291,11 @@ impl Workspace {
         self.synced.get(node)
     }
 
+    /// True if `suil nodes sync` or the output of a stack lists the node.
+    pub fn is_synced(&self, node: &str) -> bool {
+        self.synced.contains_key(node)
+    }
+
     pub(super) fn common_hooks(&self) -> &BatchHooks {
         &self.hooks
     }

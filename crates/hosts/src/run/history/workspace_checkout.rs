@@ -178,6 +178,13 @@ impl WorkspaceCheckout {
         *distances.entry(commit.clone()).or_insert_with(|| repository.count_distance(commit))
     }
 
+    /// True if this checkout lacks `commit`, and has never had the file at `path`.
+    pub(crate) fn precedes_file(&self, path: &str, commit: &str) -> bool {
+        self.git().is_some_and(|(repository, _)| {
+            repository.count_distance(commit).is_some_and(|(_, behind)| behind > 0) && !repository.had_path(path)
+        })
+    }
+
     /// True if the facts or the history show that the workspace once had a node of this name.
     pub(crate) fn had_node(&self, workspace: &Workspace, node: &str) -> bool {
         let Ok(path) = workspace.node_file_path(node) else { return false };

@@ -3,6 +3,7 @@
 pub mod facts_folder;
 pub(crate) mod git_commit;
 pub mod lookup_record;
+pub(crate) mod machine_note;
 pub mod merge_shards;
 pub mod planning_note;
 pub mod prune_records;
