@@ -6,14 +6,16 @@ use super::{Paint, TextTable};
 use suil_base::core::plural::format_count;
 use suil_base::core::{Mask, PlainValue, clock};
 use suil_base::git::WorkPresence;
+use suil_hosts::node::NodeFailure;
+use suil_hosts::plan::health::HealthFailure;
 use suil_hosts::plan::node_memory::{AppliedRun, ApplyResult};
 use suil_hosts::run::for_each_node::NodeResult;
-use suil_hosts::run::history::node_status::NodeStatus;
+use suil_hosts::run::history::node_status::{NodeStatus, StatusVerdict};
 
 /// A row for each node, and below the table all that needs attention.
 pub fn render(statuses: &[NodeResult<NodeStatus>], mask: &Mask, paint: Paint) -> String {
     let show = |text: &str| clean_line(&mask.apply(text));
-    let mut table = TextTable::new(["NODE", "APPLIED", "BY", "COMMIT", "THIS CHECKOUT"]);
+    let mut table = TextTable::new(["NODE", "HEALTH", "APPLIED", "BY", "COMMIT", "THIS CHECKOUT"]);
     let mut notes = Vec::new();
 
     for NodeResult { node, answer, .. } in statuses {
@@ -27,7 +29,8 @@ pub fn render(statuses: &[NodeResult<NodeStatus>], mask: &Mask, paint: Paint) ->
             Ok(_) => ["no record", "-", "-", "-"].map(str::to_owned),
             Err(_) => ["not reached", "-", "-", "-"].map(str::to_owned),
         };
-        table.row([node].into_iter().chain(&cells).map(|cell| show(cell)));
+        let health = judge_node(answer).as_str().to_owned();
+        table.row([node, &health].into_iter().chain(&cells).map(|cell| show(cell)));
 
         let lines = answer.iter().flat_map(|status| list_notes(node, status));
         notes.push((node.as_str(), lines.map(|line| format!("  {}\n", show(&line))).collect()));
@@ -35,6 +38,10 @@ pub fn render(statuses: &[NodeResult<NodeStatus>], mask: &Mask, paint: Paint) ->
 
     let table = table.render_whole(super::terminal_width(), paint);
     format!("{table}\n{}", render_shared_texts("", notes.into_iter(), paint)).trim_end().to_owned() + "\n"
+}
+
+fn judge_node(answer: &Result<NodeStatus, NodeFailure>) -> StatusVerdict {
+    answer.as_ref().map_or(StatusVerdict::Unknown, NodeStatus::judge)
 }
 
 fn describe_distance(status: &NodeStatus) -> String {
@@ -52,7 +59,8 @@ fn describe_distance(status: &NodeStatus) -> String {
 }
 
 fn list_notes(node: &str, status: &NodeStatus) -> Vec<String> {
-    let mut notes = Vec::from_iter(status.hold.iter().map(|hold| format!("on hold, set {}", hold.describe())));
+    let mut notes = Vec::from_iter(status.health.failures.iter().map(|failure| failure.text.clone()));
+    notes.extend(status.hold.iter().map(|hold| format!("on hold, set {}", hold.describe())));
     notes.extend(status.last_apply.iter().flat_map(|run| list_run_notes(node, run)));
 
     if let Some(run) = status.last_apply.as_ref().filter(|_| status.presence == Some(WorkPresence::OfOtherWorkspace)) {
@@ -110,6 +118,8 @@ fn describe_node(result: &NodeResult<NodeStatus>) -> PlainValue {
 
     PlainValue::from_iter([
         ("node", PlainValue::from(&result.node)),
+        ("health", judge_node(&result.answer).as_str().into()),
+        ("failures", status.health.failures.iter().map(describe_failure).collect()),
         ("last_apply", status.last_apply.as_ref().map(describe_run).into()),
         ("outdated", is_outdated.into()),
         ("ahead", status.distance.map(|(ahead, _)| ahead).into()),
@@ -121,6 +131,14 @@ fn describe_node(result: &NodeResult<NodeStatus>) -> PlainValue {
         ("hold", status.hold.as_ref().map(PlainValue::from_serialize).into()),
         ("reboot", status.reboot.clone().into()),
         ("problem", result.answer.as_ref().err().map(|failure| failure.problem.what.clone()).into()),
+    ])
+}
+
+fn describe_failure(failure: &HealthFailure) -> PlainValue {
+    PlainValue::from_iter([
+        ("kind", PlainValue::from_serialize(&failure.kind)),
+        ("name", PlainValue::from(&failure.name)),
+        ("message", PlainValue::from(&failure.text)),
     ])
 }
 

@@ -554,6 +554,9 @@ impl ExampleRecorder {
         );
         self.same(sandbox, plan, &["plan", "--node", "here"], WELL);
         self.file(sandbox, "`.runs/latest/plan.json`", ".runs/latest/plan.json");
+
+        declare(", health_check('down', run = 'false')");
+        self.same(sandbox, "`suil status`", &["status", "--node", "here", "--detailed-exitcode"], &[2]);
     }
 
     /// A node that waits for an output of another node's layer. A script stands for Terraform.

@@ -19,6 +19,7 @@ pub mod planning;
 pub mod read;
 pub mod record;
 pub mod rounds;
+mod status_reader;
 mod witnesses;
 
 pub use apply::apply_nodes::end_without_changes;
@@ -106,6 +107,30 @@ pub struct HostRunner {
     pub deferred_readings: DeferredReadings,
     /// Set while a plan is applied whose nodes have witnesses.
     pub witnesses: Option<Arc<dyn node::checks::witnesses::WitnessPanel>>,
+}
+
+impl HostRunner {
+    /// A runner for all modules of nodes that are only read. It has the facts that are stored at the time of this call.
+    fn to_silent_reader(&self) -> Result<HostRunner, Problems> {
+        let context = self.context.begin_next_round(&self.context.workspace)?;
+        let options = HostRunOptions {
+            mode: RunMode::DryRun,
+            modules: Default::default(),
+            force: false,
+            prune: false,
+            login_user: None,
+            saved_form: None,
+            ..(*self.options).clone()
+        };
+
+        Ok(HostRunner {
+            context: Arc::new(HostRunContext { context: context.context.without_questions(), ..context }),
+            options: Arc::new(options),
+            observer: Arc::new(SilentObserver),
+            lookups: Arc::default(),
+            ..self.clone()
+        })
+    }
 }
 
 /// What worked on the witnesses that an earlier round has broken, and whose own changes come in a later round.

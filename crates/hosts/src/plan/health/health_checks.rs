@@ -4,10 +4,11 @@ use super::{HealthLoss, HealthReading, LossSubject, LossWeight, ServiceIntents, 
 use crate::plan::DesiredState;
 use crate::plan::resource_inputs::ResourceInputs;
 use crate::resource::services::wanted_states::find_wanted_states;
-use crate::resource::{HealthProbe, ResourceId, find_health_settings};
+use crate::resource::{HealthProbe, Resource, ResourceId, find_health_settings};
 use iri_string::types::IriStr;
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::{Mask, shell};
 
@@ -16,7 +17,7 @@ const USUAL_ANSWER: Duration = Duration::from_secs(5);
 const SLOW_ANSWER: Duration = Duration::from_secs(15);
 
 /// The result of a probe whose subject is out of the node's sight. It only gets a warning, if the subject has worked before.
-const UNKNOWN_RESULT: &str = "unknown";
+pub(super) const UNKNOWN_RESULT: &str = "unknown";
 
 /// A slow site would lose its automatic check to the usual limit, and a longer limit for all sites would delay the undo of one that hangs.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
@@ -58,7 +59,7 @@ pub enum CheckOrigin {
 pub struct HealthAnswers(BTreeMap<String, BTreeMap<String, String>>);
 
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
-enum AnswerRank {
+pub(super) enum AnswerRank {
     Bad,
     /// A server that answers 404 still does more than one that answers 502.
     Refusal,
@@ -82,7 +83,7 @@ impl HealthAnswers {
         });
     }
 
-    fn list(&self, name: &str) -> impl Iterator<Item = (&String, &String)> {
+    pub(super) fn list(&self, name: &str) -> impl Iterator<Item = (&String, &String)> {
         self.0.get(name).into_iter().flatten()
     }
 
@@ -175,7 +176,9 @@ impl DesiredState {
         for module in &self.parts {
             for resource in &module.resources {
                 let Some(settings) = find_health_settings(&**resource) else { continue };
-                let is_optional = settings.is_automatic || resource.needs().iter().any(|id| self.turns_off(id));
+                let cannot_pass =
+                    |id: &ResourceId| is_turned_off(self.parts.iter().flat_map(|part| &part.resources), id);
+                let is_optional = settings.is_automatic || resource.needs().iter().any(cannot_pass);
                 checks.push(HealthCheck {
                     name: mask.apply(resource.name()),
                     module: module.name.clone(),
@@ -189,16 +192,16 @@ impl DesiredState {
         }
         checks
     }
+}
 
-    /// True if the data says that the resource is stopped or absent, so that a check which needs it cannot pass.
-    fn turns_off(&self, id: &ResourceId) -> bool {
-        self.resources().filter(|resource| resource.kind() == id.kind() && resource.name() == id.name()).any(
-            |resource| {
-                find_wanted_states(&**resource).running == Some(false)
-                    || resource.wanted().get("ensure").is_some() && !resource.is_wanted()
-            },
-        )
-    }
+/// True if the data says that the resource is stopped or absent, so that a check which needs it cannot pass.
+pub fn is_turned_off<'a>(resources: impl IntoIterator<Item = &'a Arc<dyn Resource>>, id: &ResourceId) -> bool {
+    resources.into_iter().filter(|resource| resource.kind() == id.kind() && resource.name() == id.name()).any(
+        |resource| {
+            find_wanted_states(&**resource).running == Some(false)
+                || resource.wanted().get("ensure").is_some() && !resource.is_wanted()
+        },
+    )
 }
 
 impl HealthChecks {
@@ -353,7 +356,7 @@ impl HealthCheck {
         services
     }
 
-    fn rank(&self, answer: &str) -> AnswerRank {
+    pub(super) fn rank(&self, answer: &str) -> AnswerRank {
         match (answer.parse::<i64>(), self.probe.wanted_status()) {
             (Ok(status), Some(wanted)) if status == wanted => AnswerRank::Good,
             (Ok(100..400 | 401), None) => AnswerRank::Good,
@@ -369,7 +372,7 @@ impl HealthCheck {
         self.rank(new) < self.rank(old) || is_of_takeover && is_unprotected && self.probe.wanted_status().is_none()
     }
 
-    fn describe_loss(&self, url: &str, better: Option<&String>, answer: &str) -> String {
+    pub(super) fn describe_loss(&self, url: &str, better: Option<&String>, answer: &str) -> String {
         if self.has_probes() {
             return format!("{url} {}", answer.split_once(' ').map_or("fails", |(_, reason)| reason));
         }

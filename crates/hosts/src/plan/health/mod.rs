@@ -3,24 +3,28 @@
 mod announcement;
 mod crash_watch;
 mod health_checks;
+mod health_survey;
 mod running_services;
 mod service_intents;
 mod service_losses;
 mod unproven_runs;
 mod witness_watch;
 
+pub use crate::resource::services::expected_units::ExpectedUnits;
 pub use announcement::{AnnouncedStop, Announcement, StopKind};
 pub use crash_watch::{CrashReading, CrashWatch};
 pub use health_checks::{
-    AnswerPace, CheckOrigin, FailedProbes, HealthAnswers, HealthCheck, HealthChecks, find_host, list_probes,
+    AnswerPace, CheckOrigin, FailedProbes, HealthAnswers, HealthCheck, HealthChecks, find_host, is_turned_off,
+    list_probes,
 };
+pub use health_survey::{HealthFailure, HealthFailureKind, HealthSurvey};
 pub use running_services::{RunningServices, UnitCondition, UnitHealth, shorten_unit};
 pub use service_intents::{ServiceIntents, list_numbers};
 pub use unproven_runs::UnprovenRuns;
 pub use witness_watch::{Testimony, WitnessWatch};
 
 use serde::{Deserialize, Serialize};
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Problem;
 
 /// The answers of a node at one moment.
@@ -29,6 +33,9 @@ use suil_base::core::Problem;
 pub struct HealthReading {
     pub answers: HealthAnswers,
     pub services: RunningServices,
+    /// Only in a journal: the services that ran on each witness before the run.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub witness_services: BTreeMap<String, BTreeSet<String>>,
     /// The opened and closed ports whose numbers the data contains.
     #[serde(skip)]
     pub ports_in_data: BTreeSet<u16>,
@@ -145,7 +152,7 @@ impl HealthReading {
         HealthReading {
             answers: self.answers.without_output(|_| true),
             services: self.services.to_baseline(),
-            ports_in_data: BTreeSet::new(),
+            ..HealthReading::default()
         }
     }
 
@@ -154,6 +161,11 @@ impl HealthReading {
         let mut baseline = self.to_baseline();
         baseline.services.units.retain(|_, unit| !unit.is_looping());
         baseline
+    }
+
+    /// The full names of its units.
+    pub fn list_units(&self) -> BTreeSet<String> {
+        self.services.units.keys().cloned().collect()
     }
 
     /// The same reading without the last lines of failed commands. A probe keeps its reason.

@@ -11,6 +11,7 @@ mod cron_job;
 mod cron_schedule;
 mod crontab_job;
 pub mod dormant_service;
+pub mod expected_units;
 mod private_file;
 pub mod service;
 mod service_attributes;

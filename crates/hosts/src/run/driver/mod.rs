@@ -5,11 +5,14 @@
 
 mod apply_rounds;
 mod booting_nodes;
+mod deleted_nodes;
 mod expected_plan;
 mod fact_reader;
 mod moved_jobs;
 mod node_commands;
+mod order_conflicts;
 mod postponed_nodes;
+mod read_statuses;
 mod record_run;
 mod round_planner;
 mod shard;

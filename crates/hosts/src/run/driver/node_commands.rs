@@ -1,4 +1,4 @@
-//! The runs that need no modules: commands, undos, locks, holds and the status.
+//! The runs that need no modules: commands, undos, locks and holds.
 
 use super::HostDriver;
 use crate::catalogue::{BrokenNode, Catalogue, NodeEntry, NodeSelection};
@@ -9,7 +9,6 @@ use crate::run::command::hold_nodes::change_hold;
 use crate::run::command::undo_nodes::{NodeJournal, UndoChoice, read_chosen_runs};
 use crate::run::command::unlock_nodes::read_lock;
 use crate::run::for_each_node::NodeResult;
-use crate::run::history::node_status::{NodeStatus, read_status};
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::{
     self, CommandReply, CommandSteps, HoldChange, HostRunner, LockStatus, PlannedRun, RemoteCommand, RunMode,
@@ -87,11 +86,6 @@ impl HostDriver {
         self.visit_selected(selected, "reading locks", |_, session| read_lock(session))
     }
 
-    /// Reads what the nodes remember of their last applies.
-    pub fn read_statuses(&self, selected: SelectedTargets) -> Result<Vec<NodeResult<NodeStatus>>> {
-        self.visit_selected(selected, "connecting", read_status)
-    }
-
     /// Puts the nodes on `hold`, or lifts their holds without one.
     pub fn change_holds(
         &self,
@@ -103,7 +97,7 @@ impl HostDriver {
     }
 
     /// Returns the results by name, including the nodes whose settings are invalid.
-    fn visit_selected<T: Send + 'static, F: Future<Output = Result<T, NodeFailure>> + Send>(
+    pub(super) fn visit_selected<T: Send + 'static, F: Future<Output = Result<T, NodeFailure>> + Send>(
         &self,
         selected: SelectedTargets,
         title: &str,

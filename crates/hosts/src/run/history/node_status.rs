@@ -1,12 +1,12 @@
-//! `suil status`: reads what each node remembers of its last apply.
+//! The result of `suil status` for a node, and the part of it that the node remembers of its last apply.
 
 use super::find_newer_work::find_lacking_run;
 use super::machine_names::read_machine_names;
 use crate::node::{NodeFailure, NodeSession};
-use crate::plan::health::UnprovenRuns;
+use crate::plan::health::{HealthSurvey, UnprovenRuns};
 use crate::plan::node_memory::{AppliedRun, NodeHold, NodeMemory};
 use crate::plan::undo::{JournalListing, JournalRun};
-use crate::plan::{NewerRun, RebootFact};
+use crate::plan::{NewerRun, RebootFact, ResourceId};
 use crate::run::HostRunner;
 use crate::run::read::fact_requests::request_history;
 use suil_base::core::Problem;
@@ -34,16 +34,49 @@ pub struct NodeStatus {
     pub reboot: Option<String>,
     /// The other names under which the machine has a history.
     pub other_names: Vec<String>,
+    pub health: HealthSurvey,
 }
 
-/// Reads the status of one node, and closes the session.
-pub(crate) async fn read_status(runner: HostRunner, mut session: NodeSession) -> Result<NodeStatus, NodeFailure> {
-    let status = read_history(&runner, &mut session).await;
-    session.close().await;
-    status
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum StatusVerdict {
+    Well,
+    Failing,
+    /// Nothing is known to fail, but suil could not check everything.
+    Unknown,
+    /// The checks pass, but a run may have broken something that they do not ask for.
+    Unproven,
 }
 
-async fn read_history(runner: &HostRunner, session: &mut NodeSession) -> Result<NodeStatus, NodeFailure> {
+impl StatusVerdict {
+    pub fn as_str(self) -> &'static str {
+        match self {
+            StatusVerdict::Well => "well",
+            StatusVerdict::Failing => "failing",
+            StatusVerdict::Unknown => "unknown",
+            StatusVerdict::Unproven => "unproven",
+        }
+    }
+}
+
+impl NodeStatus {
+    pub fn judge(&self) -> StatusVerdict {
+        if !self.health.failures.is_empty() {
+            StatusVerdict::Failing
+        } else if !self.health.obstacles.is_empty() {
+            StatusVerdict::Unknown
+        } else if self.unproven_run.is_some() || self.unfinished_undo.is_some() {
+            StatusVerdict::Unproven
+        } else {
+            StatusVerdict::Well
+        }
+    }
+}
+
+/// Returns the status without the health, and the resources that suil manages on the node.
+pub(crate) async fn read_history(
+    runner: &HostRunner,
+    session: &mut NodeSession,
+) -> Result<(NodeStatus, Vec<ResourceId>), NodeFailure> {
     let node = session.node().to_owned();
     let reboot_request = RebootFact::request();
     let requests =
@@ -69,7 +102,7 @@ async fn read_history(runner: &HostRunner, session: &mut NodeSession) -> Result<
         |name: &&String| JournalListing::read(name, &facts).find_unrecorded_run(&memory, last_apply).cloned();
 
     let checkout = &runner.context.checkout;
-    Ok(NodeStatus {
+    let status = NodeStatus {
         last_apply: last_apply.cloned(),
         lacking_run: find_lacking_run(memory.list_notes(), &memory, checkout)
             .filter(|lacking| Some(&lacking.run) != last_apply),
@@ -82,5 +115,7 @@ async fn read_history(runner: &HostRunner, session: &mut NodeSession) -> Result<
         hold: NodeHold::read(&facts),
         reboot: facts.read(&reboot_request).ok().map(|reboot: RebootFact| reboot.why).filter(|why| !why.is_empty()),
         other_names: others.keys().filter(|name| !names.contains(name)).cloned().collect(),
-    })
+        health: HealthSurvey::default(),
+    };
+    Ok((status, memory.managed.iter().map(|(id, _)| id.clone()).collect()))
 }

@@ -6,7 +6,7 @@ mod convergence;
 pub(super) mod health_watch;
 pub(crate) mod next_boot;
 pub(crate) mod read_health;
-mod repeat_probes;
+pub(crate) mod repeat_probes;
 mod unproven;
 pub(crate) mod usual_login;
 pub(crate) mod waiting;

@@ -11,6 +11,33 @@ const LAST_PAUSE: Duration = Duration::from_secs(2);
 /// Once a pause has cured a probe, the site is known to have a limit.
 const LAST_PAUSE_AT_LIMIT: Duration = Duration::from_secs(16);
 
+/// The pause before the failed probes are repeated.
+pub(crate) struct ProbePause {
+    next: Duration,
+    longest: Duration,
+}
+
+impl Default for ProbePause {
+    fn default() -> ProbePause {
+        ProbePause { next: FIRST_PAUSE, longest: LAST_PAUSE }
+    }
+}
+
+impl ProbePause {
+    /// Returns `None` once another repetition is not worth its time.
+    pub fn find_next(&self) -> Option<Duration> {
+        (self.next <= self.longest).then_some(self.next)
+    }
+
+    pub fn adapt(&mut self, failed_before: &FailedProbes, still_failed: &FailedProbes) {
+        if still_failed.len() < failed_before.len() {
+            self.longest = LAST_PAUSE_AT_LIMIT;
+        } else {
+            self.next *= 2;
+        }
+    }
+}
+
 impl NodeRun<'_> {
     /// `checks` is the script for all checks.
     pub(super) async fn read_gently(&mut self, checks: &str) -> Result<HealthReading, Problem> {
@@ -27,19 +54,17 @@ impl NodeRun<'_> {
 
         let mut reading = self.ask_checks(checks).await?;
         let mut failed = self.list_failed_probes(&reading);
-        let (mut pause, mut last_pause) = (FIRST_PAUSE, LAST_PAUSE);
+        let mut pause = ProbePause::default();
 
-        while pause <= last_pause && reading.answers.may_be_limited(&failed) && !self.runner.cancellation.is_requested()
+        while let Some(time) = pause.find_next()
+            && reading.answers.may_be_limited(&failed)
+            && !self.runner.cancellation.is_requested()
         {
-            self.wait_on_node(pause).await?;
+            self.wait_on_node(time).await?;
             reading = self.repeat_probes(&failed, reading).await?;
 
             let still_failed = self.list_failed_probes(&reading);
-            if still_failed.len() < failed.len() {
-                last_pause = LAST_PAUSE_AT_LIMIT;
-            } else {
-                pause *= 2;
-            }
+            pause.adapt(&failed, &still_failed);
             failed = still_failed;
         }
         Ok(reading)
