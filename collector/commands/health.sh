@@ -190,7 +190,7 @@ list_unit_states() {
         --state=running -- '*.service' "$@") || :
     printf '%s\n\n' "$list_units"
 
-    case $list_units in *ActiveState=inactive*) printf '%s\n\n' "$list_units" | list_stop_jobs ;; esac
+    case $list_units in *ActiveState=inactive* | *ActiveState=failed*) printf '%s\n\n' "$list_units" | list_stop_jobs ;; esac
     case $list_units in *NRestarts=[1-9]*) printf '%s\n\n' "$list_units" | list_clean_exits ;; esac
     printf '%s\n\n' "$list_units" | list_ages
 }
@@ -219,9 +219,9 @@ list_clean_exits() {
         done
 }
 
-# The state of an inactive unit does not show whether it has ended by itself, but the last job in its log does.
+# The state of an inactive or failed unit does not show whether it has ended by itself, but the last job in its log does.
 list_stop_jobs() {
-    awk -F = '$1 == "Id" { id = $2 } $1 == "ActiveState" { state = $2 } !NF && state == "inactive" { print id }' |
+    awk -F = '$1 == "Id" { id = $2 } $1 == "ActiveState" { state = $2 } !NF && state ~ /^(inactive|failed)$/ { print id }' |
         while IFS= read -r list_unit; do
             if journalctl -q -b -n 1 -o export "UNIT=$list_unit" JOB_TYPE=start JOB_TYPE=stop 2>/dev/null </dev/null |
                 grep -qx JOB_TYPE=stop; then

@@ -18,6 +18,7 @@ use suil_hosts::run::{HostRunResult, NodeHealth, NodeOutcome, PlannedRun, RunMod
 
 use suil_hosts::catalogue::NodeSelection;
 use suil_hosts::plan::PlanDocument;
+use suil_hosts::run::command::earlier_services::EarlierServices;
 use suil_hosts::run::command::undo_nodes::UndoChoice;
 use suil_hosts::run::record::run_history::{RunHistory, RunRecord};
 
@@ -214,8 +215,8 @@ fn undo_on_nodes(
     }
 
     let view = OutcomeView { driver, is_text: context.output == OutputFormat::Text, detailed_exitcode: false };
-    let (outcomes, unproven_nodes) = Default::default();
-    UndoRun { options, context, selection, view, nodes, outcomes, unproven_nodes }.undo_rounds(round)
+    let (outcomes, unproven_nodes, earlier_services) = Default::default();
+    UndoRun { options, context, selection, view, nodes, outcomes, unproven_nodes, earlier_services }.undo_rounds(round)
 }
 
 /// An undo, from its first plan on.
@@ -229,6 +230,7 @@ struct UndoRun<'a> {
     outcomes: BTreeMap<String, NodeOutcome>,
     /// The nodes whose checks are repeated at the end.
     unproven_nodes: BTreeSet<String>,
+    earlier_services: EarlierServices,
 }
 
 impl UndoRun<'_> {
@@ -285,7 +287,9 @@ impl UndoRun<'_> {
         let deferring = planned_run.plan.nodes.iter().filter(|plan| plan.defers_verdict);
         let deferring: BTreeSet<String> = deferring.map(|plan| plan.node.clone()).collect();
         let recorder = driver.begin_record(&self.options.selection.to_plain_value(), &planned_run.plan, &[], &[])?;
+        self.earlier_services.add_round(&planned_run.plan);
         let mut result = driver.apply_plan(planned_run, &recorder, None);
+        self.earlier_services.drop_failed_nodes(&result.outcomes);
 
         for (node, outcome) in result.outcomes.iter().filter(|(node, _)| deferring.contains(node)) {
             if matches!(outcome, NodeOutcome::Done { health: Some(NodeHealth::Unproven), .. }) {
@@ -295,6 +299,9 @@ impl UndoRun<'_> {
 
         let next = rest.and_then(|rest| self.plan_rest(&rest, &mut result));
         if next.is_none() {
+            if let Err(problems) = driver.start_failed_services(&self.earlier_services) {
+                result.problems.extend(problems);
+            }
             driver.repeat_checks(&self.unproven_nodes, &recorder, &mut result);
         }
 

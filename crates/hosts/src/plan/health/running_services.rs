@@ -45,6 +45,9 @@ pub struct UnitHealth {
     /// True if the last of these restarts, or the one that it waits for, follows an unsuccessful exit.
     #[serde(skip)]
     pub has_crashed: bool,
+    /// True if systemd was asked to stop it. Some programs then exit with an error.
+    #[serde(skip)]
+    was_stopped: bool,
     /// The time since its process was started.
     #[serde(skip)]
     pub age: Duration,
@@ -220,6 +223,7 @@ impl UnitProperties<'_> {
             main_pid: self.get("MainPID").to_owned(),
             restarts,
             has_crashed: condition == UnitCondition::Restarting || restarts > 0 && !has_exited_cleanly,
+            was_stopped: report.stop_jobs.contains(id),
             age: report.ages.get(id).copied().unwrap_or_default(),
             peers: report.peers.iter().filter(|(_, unit)| *unit == id).map(|(peer, _)| *peer).collect(),
             is_wanted: false,
@@ -302,6 +306,14 @@ impl RunningServices {
         }
     }
 
+    /// Those of these units that are down after a failure of their own.
+    pub fn list_failed(&self, ids: &BTreeSet<String>) -> Vec<String> {
+        let has_failed = |unit: &UnitHealth| {
+            matches!(unit.condition, UnitCondition::Crashed | UnitCondition::Restarting) && !unit.was_stopped
+        };
+        ids.iter().filter(|id| self.units.get(*id).is_some_and(has_failed)).cloned().collect()
+    }
+
     /// Makes these services part of a baseline, even if they cannot be enabled.
     pub fn mark_wanted(&mut self, services: &BTreeSet<String>) {
         self.units.values_mut().for_each(|unit| unit.is_wanted = unit.is_among(services));
@@ -338,5 +350,25 @@ impl RunningServices {
             .filter(|(_, earlier)| earlier.addresses.iter().any(|address| !self.listens_on(*address)));
         let units = changed.flat_map(|(id, earlier)| self.units.get(id).into_iter().chain([earlier]));
         units.flat_map(|unit| &unit.addresses).map(SocketAddr::port).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn only_a_unit_that_has_ended_by_itself_with_an_error_has_failed() {
+        let ids = BTreeSet::from(["worker.service".to_owned()]);
+        for (listing, has_failed) in [
+            ("Id=worker.service\nActiveState=failed\n\n", true),
+            ("Id=worker.service\nActiveState=activating\nSubState=auto-restart\nResult=exit-code\n\n", true),
+            ("Id=worker.service\nActiveState=failed\n\nStopJob=worker.service\n", false),
+            ("Id=worker.service\nActiveState=inactive\nResult=success\n\n", false),
+            ("Id=worker.service\nActiveState=active\nSubState=running\n\n", false),
+            ("Id=other.service\nActiveState=failed\n\n", false),
+        ] {
+            assert_eq!(!RunningServices::parse(listing).list_failed(&ids).is_empty(), has_failed, "{listing}");
+        }
     }
 }

@@ -17,6 +17,8 @@ pub struct Testimony {
     pub now: Arc<HealthReading>,
     /// Set if a failure there is only worth a warning, such as "it has changes pending".
     pub excuse: Option<String>,
+    /// The units that suil has started there after an undo. They must stay up.
+    pub started_units: BTreeSet<String>,
 }
 
 #[derive(Default)]
@@ -129,7 +131,7 @@ impl WitnessWatch {
                 expected: &baseline.services,
                 start: &testimony.start.services,
                 now: &testimony.now.services,
-                unchecked: &BTreeSet::new(),
+                unchecked: &testimony.started_units,
                 time: now,
                 is_settling: were_pending.keys().any(LossSubject::is_awaited_by_clients),
             });

@@ -82,6 +82,10 @@ pub struct UndoSummary {
     pub valid_again: Vec<String>,
     /// True if the undo, or an earlier attempt at it, brings back or takes away a text that no plan may show.
     pub restores_private_text: bool,
+    /// The services that ran on the node before the run.
+    pub earlier_services: BTreeSet<String>,
+    /// The same for each of its witnesses.
+    pub earlier_witness_services: BTreeMap<String, BTreeSet<String>>,
     expected: ExpectedState,
 }
 
@@ -146,7 +150,13 @@ impl UndoPlan {
         }
 
         let unchosen = report.steps.keys().filter(|id| chosen.is_some_and(|chosen| !chosen.contains(id)));
-        let summary = UndoSummary { run: run.clone(), ..UndoSummary::default() };
+        let health = report.health.as_ref();
+        let summary = UndoSummary {
+            run: run.clone(),
+            earlier_services: health.map(HealthReading::list_units).unwrap_or_default(),
+            earlier_witness_services: health.map(|health| health.witness_services.clone()).unwrap_or_default(),
+            ..UndoSummary::default()
+        };
 
         let mut planner = UndoPlanner {
             report,

@@ -2,6 +2,7 @@
 
 pub mod command_plan;
 pub mod command_replies;
+pub mod earlier_services;
 mod excluded_updates;
 pub mod hold_nodes;
 pub mod remote_command;

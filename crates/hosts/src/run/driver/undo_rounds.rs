@@ -3,12 +3,13 @@
 use super::{HostDriver, SelectedTargets};
 use crate::catalogue::{Catalogue, FactSource, NodeSelection};
 use crate::plan::{NodeCount, NodePlan, RolloutLimits};
+use crate::run::command::earlier_services::{EarlierServices, describe_start, start_earlier_services};
 use crate::run::command::undo_nodes::{NewestRuns, UndoChoice, plan_node};
 use crate::run::read::read_sources::SourceRequests;
 use crate::run::{HostRunResult, PlannedRun, RunRecorder};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{CollectMap, Problems, Result};
+use suil_base::core::{CollectMap, Problems, Result, problem::ProblemKind};
 
 /// The undo of one round of an apply.
 pub struct UndoRound {
@@ -43,6 +44,36 @@ impl HostDriver {
             plan.defers_verdict |= rest.is_some();
         }
         Ok(UndoRound { planned_run, warnings, rest })
+    }
+
+    /// Starts the services that ran before the undone run and have failed since, and reports them as warnings.
+    pub fn start_failed_services(&self, earlier: &EarlierServices) -> Result<()> {
+        let mut by_node = earlier.list_by_node();
+        by_node.retain(|node, _| self.context.workspace.has_node(node));
+        if by_node.is_empty() || self.cancellation.is_requested() {
+            return Ok(());
+        }
+
+        let selection = NodeSelection::names(by_node.keys().map(String::as_str));
+        let SelectedTargets { catalogue, mut targets, .. } = match self.select_targets(&selection) {
+            Ok(selected) => selected,
+            // The broken data of a witness must not fail an undo.
+            Err(problems) => {
+                let warnings = problems.into_iter().map(|problem| problem.kind(ProblemKind::Warning));
+                self.frontend.warn(&Vec::from_iter(warnings));
+                return Ok(());
+            }
+        };
+
+        let witnesses = catalogue.entries.iter().filter(|entry| entry.may_be_witness());
+        let witnesses = BTreeSet::from_iter(witnesses.map(|entry| &*entry.name));
+        targets.retain(|target| witnesses.contains(&*target.node) || earlier.has_undone(&target.node));
+
+        let by_node = Arc::new(by_node);
+        let work = move |runner, session| start_earlier_services(runner, session, by_node);
+        let results = self.visit_nodes(&targets, "checking the services", work)?;
+        self.frontend.warn(&Vec::from_iter(results.into_iter().filter_map(describe_start)));
+        Ok(())
     }
 
     /// Repeats the checks of the nodes that did not work before the end of an undo, and adds the verdicts to `result`.

@@ -9,6 +9,7 @@ use crate::plan::health::{HealthLoss, HealthReading, Testimony};
 use crate::plan::undo::RunStep;
 use crate::run::RunMode;
 use async_trait::async_trait;
+use std::collections::BTreeSet;
 use std::time::Duration;
 use suil_base::core::{Problem, Problems};
 
@@ -32,6 +33,8 @@ pub(super) trait NodeActions<'a>: Send {
 
     /// Starts these services unless they run. The next reading shows the result.
     async fn start_services(&mut self, services: &[String]) -> Result<(), Problem>;
+    /// Starts those of these units that have failed.
+    async fn start_failed_services(&mut self, units: &BTreeSet<String>) -> Result<(), Problem>;
 
     async fn read_health(&mut self) -> Result<HealthReading, Problem>;
     /// Finds the changes of a takeover that its preview could not show.
@@ -61,6 +64,7 @@ pub(super) async fn run_course(node: &mut dyn NodeActions<'_>) {
 
     state.stage = RunStage::ComparingHealth;
     start_returning_services(node).await;
+    start_services_after_undo(node).await;
     compare_health(node).await;
 
     // An undo is complete even if the node is broken afterwards, so that its run leaves the journal.
@@ -118,6 +122,17 @@ async fn start_returning_services(node: &mut dyn NodeActions<'_>) {
     if !services.is_empty()
         && let Err(problem) = node.start_services(&services).await
     {
+        node.state().findings.push(Finding::Unreadable(problem));
+    }
+}
+
+/// If other nodes are undone later, the services may still lack what they need, and are started at the end of the command.
+async fn start_services_after_undo(node: &mut dyn NodeActions<'_>) {
+    let state = node.state();
+    let Some(undo) = &state.plan.undo else { return };
+
+    let is_complete = state.findings.is_empty() && !state.plan.defers_verdict;
+    if is_complete && let Err(problem) = node.start_failed_services(&undo.earlier_services).await {
         node.state().findings.push(Finding::Unreadable(problem));
     }
 }

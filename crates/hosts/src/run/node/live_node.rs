@@ -2,6 +2,7 @@
 
 use super::checks::access;
 use super::course::{self, NodeActions};
+use super::failed_services::ServiceRestart;
 use super::finding::{Finding, RestoreEnd, RestoreScope};
 use super::ledger::OperationState;
 use super::perform::{node_progress::NodeProgress, open_steps::OpenSteps};
@@ -12,6 +13,7 @@ use crate::plan::health::{HealthLoss, HealthReading, Testimony};
 use crate::plan::undo::RunStep;
 use crate::run::{HostRunEvent, NodeOutcome, RunMode};
 use async_trait::async_trait;
+use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 use suil_base::core::{Problem, Problems, clock, shell};
 
@@ -130,6 +132,14 @@ impl<'a> NodeActions<'a> for LiveNode<'a> {
         Ok(())
     }
 
+    async fn start_failed_services(&mut self, units: &BTreeSet<String>) -> Result<(), Problem> {
+        let (session, options) = (&mut self.run.planned_node.session, &*self.run.runner.options);
+        if let Some(warning) = (ServiceRestart { session, options, units }).start_failed().await? {
+            self.run.warn(warning);
+        }
+        Ok(())
+    }
+
     async fn await_batch(&mut self) {
         self.run.release_kept_turns();
         let NodeRun { runner, plan, state, .. } = &self.run;
@@ -177,7 +187,18 @@ impl<'a> NodeActions<'a> for LiveNode<'a> {
     async fn restore(&mut self, scope: &RestoreScope) -> RestoreEnd {
         self.has_recorded_facts = false;
         self.shown_wait.clear();
-        self.run.restore(scope, &mut self.open_undo).await
+        let end = self.run.restore(scope, &mut self.open_undo).await;
+
+        let has_gone_back = match &end {
+            RestoreEnd::Undone(result) => !result.steps.is_empty(),
+            end => matches!(end, RestoreEnd::ServicesRestored { .. }),
+        };
+        if let Some(panel) = &self.run.runner.witnesses
+            && (has_gone_back || matches!(scope, RestoreScope::Redo { .. }))
+        {
+            panel.permit_starts(&self.run.plan.witnesses, has_gone_back).await;
+        }
+        end
     }
 
     async fn close(&mut self) -> Problems {

@@ -14,6 +14,7 @@
 
 pub(crate) mod checks;
 mod course;
+pub(crate) mod failed_services;
 mod finding;
 pub(crate) mod journal;
 mod ledger;
@@ -39,6 +40,7 @@ use crate::run::{HostRunEvent, HostRunner, NodeOutcome, RunMode};
 use live_node::LiveNode;
 use perform::plan_index::PlanIndex;
 use run_state::{RunPolicy, RunState};
+use std::collections::BTreeSet;
 use suil_base::core::{OriginalVerb, Problem};
 
 /// A node while its plan is applied.
@@ -58,6 +60,8 @@ pub(crate) struct NodeRun<'a> {
     memory: Option<MemoryWriter>,
     /// True if its facts are known to be current, and it is locked.
     was_rechecked: bool,
+    /// The ids of the operations whose work was done on the node after the plan was made.
+    finished_meanwhile: BTreeSet<usize>,
     /// The shared steps that this node has performed first. Other nodes wait for its checks.
     kept_turns: Vec<perform::step_queue::StepTurn>,
 }
@@ -119,13 +123,14 @@ async fn start_node<'a>(
     let was_closed = planned_node.planned_from.is_some();
     let inherits = !planned_node.desired.earlier_names.is_empty();
     let was_rechecked = plan.has_work() || plan.undo.is_some() || was_closed || inherits || is_unproven(planned_node);
+    let mut finished_meanwhile = BTreeSet::new();
     if was_rechecked {
-        lock_and_recheck::lock_and_recheck(runner, plan, planned_node, waited).await?;
+        finished_meanwhile = lock_and_recheck::lock_and_recheck(runner, plan, planned_node, waited).await?;
         inherit_history(runner, planned_node).await?;
     }
 
     let memory = MemoryWriter::new(runner, planned_node, plan);
-    let mut node_run = NodeRun { memory, was_rechecked, ..NodeRun::new(runner, plan, planned_node) };
+    let mut node_run = NodeRun { memory, was_rechecked, finished_meanwhile, ..NodeRun::new(runner, plan, planned_node) };
     node_run.read_private_text().await?;
     node_run.read_earlier_settings().await?;
     node_run.read_baseline().await?;
@@ -155,6 +160,7 @@ impl<'a> NodeRun<'a> {
             is_automatic_undo: false,
             memory: None,
             was_rechecked: false,
+            finished_meanwhile: BTreeSet::new(),
             kept_turns: Vec::new(),
         }
     }

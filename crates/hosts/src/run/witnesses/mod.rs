@@ -1,16 +1,15 @@
 //! Reads the witnesses of a run: the nodes that depend on the changed ones. `node/checks/witnesses.rs` judges the readings.
 //!
 //! A witness is read before the first batch that concerns it, and again when that batch has ended its changes. The nodes of a
-//! batch share these readings.
+//! batch share these readings. After an undo, a reading also starts the services that have failed there.
 
 mod witness;
 
 use crate::plan::ChosenWitness;
 use crate::plan::health::{HealthLoss, HealthReading, Testimony, WitnessWatch};
-use crate::run::SilentObserver;
 use crate::run::node::checks::batch_turns::{BatchTurns, NodeTurn};
 use crate::run::node::checks::{waiting::AFTER_RESTART, witnesses::WitnessPanel};
-use crate::run::{HostRunContext, HostRunEvent, HostRunOptions, HostRunner, PlannedRun, RunMode};
+use crate::run::{HostRunEvent, HostRunner, PlannedRun};
 use async_trait::async_trait;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -30,28 +29,6 @@ pub(crate) struct RunWitnesses {
     turns: BatchTurns,
 }
 
-/// Each reader has the facts that are stored at the time of this call.
-fn build_reader(runner: &HostRunner) -> Result<HostRunner, Problems> {
-    let context = runner.context.begin_next_round(&runner.context.workspace)?;
-    let options = HostRunOptions {
-        mode: RunMode::DryRun,
-        modules: Default::default(),
-        force: false,
-        prune: false,
-        login_user: None,
-        saved_form: None,
-        ..(*runner.options).clone()
-    };
-
-    Ok(HostRunner {
-        context: Arc::new(HostRunContext { context: context.context.without_questions(), ..context }),
-        options: Arc::new(options),
-        observer: Arc::new(SilentObserver),
-        lookups: Arc::default(),
-        ..runner.clone()
-    })
-}
-
 impl RunWitnesses {
     /// Returns `None` if none of these `nodes` has a witness.
     pub fn new(
@@ -65,7 +42,7 @@ impl RunWitnesses {
             return Ok(None);
         }
 
-        let reader = build_reader(runner)?;
+        let reader = runner.to_silent_reader()?;
         let mut witnesses = BTreeMap::new();
         for node in names {
             let plan = planned_run.find_node(node).filter(|(planned, _)| planned.is_ok()).map(|(_, plan)| plan);
@@ -129,7 +106,11 @@ impl RunWitnesses {
             if witness.standing == WitnessStanding::Deferred {
                 let baseline = witness.start.as_ref().map(|start| (name.clone(), start.to_steady_baseline()));
                 self.runner.deferred_readings.lock().await.extend(baseline);
-                continue;
+
+                // After an undo, its round may never come.
+                if witness.startable_units.is_empty() {
+                    continue;
+                }
             }
 
             let is_unjudged = witness.standing.is_judged_later();
@@ -181,12 +162,20 @@ impl RunWitnesses {
             let (witness, reader, observer) = (witness.clone(), self.reader.clone(), self.runner.observer.clone());
             tasks.spawn(async move {
                 let mut witness = witness.lock().await;
-                if witness.standing != WitnessStanding::Unreadable
-                    && let Err(failure) = witness.refresh(&reader, asked).await
-                {
+                if witness.standing == WitnessStanding::Unreadable {
+                    return;
+                }
+
+                let started = match witness.refresh(&reader, asked).await {
+                    Ok(()) => witness.start_failed_units(&reader).await,
+                    Err(failure) => Err(failure),
+                };
+                let warning = started.unwrap_or_else(|failure| {
                     (witness.standing, witness.start, witness.last) = (WitnessStanding::Unreadable, None, None);
-                    observer
-                        .event(&HostRunEvent::Warning { problem: &warn_of_unread_witness(&witness.node, &failure) });
+                    Some(warn_of_unread_witness(&witness.node, &failure))
+                });
+                if let Some(problem) = &warning {
+                    observer.event(&HostRunEvent::Warning { problem });
                 }
             });
         }
@@ -220,7 +209,7 @@ impl RunWitnesses {
     async fn settle_standing(&self, node: &str) -> Option<WitnessStanding> {
         let mut witness = self.witnesses.get(node)?.lock().await;
         if witness.standing == WitnessStanding::Unplanned {
-            let excuse = match build_reader(&self.runner) {
+            let excuse = match self.runner.to_silent_reader() {
                 Ok(reader) => reader.find_excuse(node).await,
                 Err(_) => None,
             };
@@ -269,6 +258,7 @@ impl WitnessPanel for RunWitnesses {
 
         witness.standing = choose_standing_after_turn(&self.runner);
         witness.last = None;
+        witness.startable_units.clear();
 
         // If its own checks have failed, another node of its batch may be the cause, so the earlier reading stays.
         if let Some(reading) = reading.filter(|_| witness.start.is_some()) {
@@ -281,6 +271,14 @@ impl WitnessPanel for RunWitnesses {
         tokio::select! {
             pause = self.turns.await_pause(node) => pause,
             () = self.runner.cancellation.wait_for_request() => None,
+        }
+    }
+
+    async fn permit_starts(&self, witnesses: &[ChosenWitness], is_permitted: bool) {
+        for witness in witnesses.iter().filter_map(|chosen| self.witnesses.get(&chosen.node)) {
+            let mut witness = witness.lock().await;
+            let start = witness.start.as_ref().filter(|_| is_permitted);
+            witness.startable_units = start.map(|start| start.to_steady_baseline().list_units()).unwrap_or_default();
         }
     }
 

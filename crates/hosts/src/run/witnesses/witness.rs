@@ -1,10 +1,11 @@
-//! One witness: its session, its checks and its readings. Nothing here changes or locks its node.
+//! One witness: its session, its checks and its readings. Its node is changed only to start a failed service after an undo.
 
 use crate::catalogue::{Catalogue, NodeSelection, NodeSystem};
 use crate::node::{NodeSession, NodeTarget, SessionContext};
 use crate::plan::OutputFilter;
 use crate::plan::health::{AnswerPace, HealthChecks, HealthReading, Testimony};
 use crate::run::node::checks::read_health::{OtherChecks, ask_health, list_other_checks};
+use crate::run::node::failed_services::ServiceRestart;
 use crate::run::{HostRunner, build_target};
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -44,6 +45,9 @@ pub(super) struct Witness {
     pub start: Option<Arc<HealthReading>>,
     /// The last reading after it, with the time at which it began.
     pub last: Option<(Instant, Arc<HealthReading>)>,
+    /// The units that ran before an undone change. Each is started once if it has failed.
+    pub startable_units: BTreeSet<String>,
+    started_units: BTreeSet<String>,
 }
 
 impl WitnessStanding {
@@ -64,6 +68,8 @@ impl Witness {
             pace: None,
             start: None,
             last: None,
+            startable_units: BTreeSet::new(),
+            started_units: BTreeSet::new(),
         }
     }
 
@@ -76,6 +82,7 @@ impl Witness {
             start: self.start.clone()?,
             now,
             excuse,
+            started_units: self.started_units.clone(),
         })
     }
 
@@ -102,6 +109,24 @@ impl Witness {
 
         self.add_reading(reading, began);
         Ok(())
+    }
+
+    /// Starts the startable units that the last reading shows as failed, and reads the node again. Returns what the user is told.
+    pub async fn start_failed_units(&mut self, reader: &HostRunner) -> Result<Option<Problem>, Problem> {
+        let Some((_, last)) = &self.last else { return Ok(None) };
+        let failed = BTreeSet::from_iter(last.services.list_failed(&self.startable_units));
+        let Some(session) = self.session.as_mut().filter(|_| !failed.is_empty()) else { return Ok(None) };
+
+        let restart = ServiceRestart { session, options: &reader.options, units: &failed };
+        let warning = restart.lock_and_start_failed().await;
+        // The lock ends with the session.
+        self.close().await;
+
+        self.startable_units.retain(|unit| !failed.contains(unit));
+        self.started_units.extend(failed);
+        self.last = None;
+        self.refresh(reader, clock::instant()).await?;
+        Ok(warning?)
     }
 
     /// The first reading is also the one that later ones are compared with.
@@ -131,7 +156,8 @@ impl Witness {
 
         let baseline = self.start.as_ref().map(|start| start.to_baseline()).unwrap_or_default();
         let script = checks.build_script(None, self.pace.unwrap_or_default());
-        let script = HealthReading::build_script(&script, baseline.services.units.keys().map(String::as_str));
+        let units = &baseline.list_units() | &self.startable_units;
+        let script = HealthReading::build_script(&script, units.iter().map(String::as_str));
 
         let began = clock::instant();
         let reading = ask_health(&mut session, &script, READING_LIMIT, &checks, &OutputFilter::default()).await?;

@@ -74,6 +74,10 @@ impl HealthWatch {
         if let Some(earlier) = &self.before_other_nodes {
             reading.inherit(earlier, &self.checks);
         }
+
+        let witnesses = self.witness_baselines.iter();
+        reading.witness_services =
+            witnesses.map(|(node, baseline)| (node.clone(), baseline.list_units())).collect_map();
         reading
     }
 

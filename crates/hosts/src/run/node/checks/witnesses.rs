@@ -19,6 +19,8 @@ pub trait WitnessPanel: Send + Sync {
     async fn end_changes(&self, node: &str, reading: Option<HealthReading>);
     /// Waits until no other node of the batch is being changed, so that one reading serves them all. Returns that time.
     async fn await_batch(&self, node: &str) -> Option<Instant>;
+    /// After an undo, the next readings start what has failed on these witnesses. A redo takes that permission back.
+    async fn permit_starts(&self, witnesses: &[ChosenWitness], is_permitted: bool);
     /// Reads the witnesses that do not wait for changes of their own. Any reading `since` this time will do.
     async fn read(
         &self,

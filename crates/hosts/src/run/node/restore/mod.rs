@@ -5,13 +5,13 @@ mod automatic_undo;
 pub(super) use automatic_undo::OpenUndo;
 
 use super::checks::access;
+use super::failed_services::build_start_script;
 use super::finding::{Finding, RestoreEnd, RestoreScope};
 use super::perform::service_scripts;
 use super::{NodeRun, lock};
 use crate::node::{NodeFailure, NodeFailureReason, RollbackStatus, ScriptAnswer, ScriptOutput};
 use std::collections::BTreeSet;
 use std::time::Duration;
-use suil_base::core::shell;
 
 /// The time that links and daemons get after the access is restored.
 const RECOVERY: Duration = Duration::from_secs(30);
@@ -29,9 +29,7 @@ impl NodeRun<'_> {
             RestoreScope::KeepUndo => self.run_restore("recording the undo", &open_undo.keeping_script).await,
             RestoreScope::Redo { .. } => self.run_restore("applying the changes again", &open_undo.redo_script).await,
             RestoreScope::StoppedUnits(units) => {
-                let seconds = self.planned_node.session.target().service_watch_time.as_secs();
-                let units = shell::join(units.iter().map(String::as_str));
-                let script = format!("suil_watch_time={seconds}\nsuil_start_again {units}\n");
+                let script = build_start_script(&self.planned_node.session, units);
                 self.run_restore("starting the stopped services", &script).await
             }
         }

@@ -384,6 +384,10 @@ impl<'a> NodeActions<'a> for ScriptedNode<'a> {
         Ok(())
     }
 
+    async fn start_failed_services(&mut self, _units: &BTreeSet<String>) -> Result<(), Problem> {
+        Ok(())
+    }
+
     async fn await_batch(&mut self) {}
 
     async fn read_witnesses(&mut self) -> Vec<Testimony> {
@@ -394,6 +398,7 @@ impl<'a> NodeActions<'a> for ScriptedNode<'a> {
             start: self.witness_start.clone(),
             now: Arc::new(self.machine.read_witness(witness == ScriptedWitness::Failing)),
             excuse: (witness == ScriptedWitness::Pending).then(|| "has changes pending".to_owned()),
+            started_units: BTreeSet::new(),
         }))
     }
 
