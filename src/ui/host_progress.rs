@@ -158,6 +158,6 @@ pub fn to_progress_outcome(outcome: &NodeOutcome) -> ProgressOutcome {
         NodeOutcome::Failed { .. } => ProgressOutcome::Failed,
         NodeOutcome::InDoubt { .. } => ProgressOutcome::InDoubt,
         NodeOutcome::NotReached { .. } => ProgressOutcome::NotReached,
-        NodeOutcome::Planned { .. } => ProgressOutcome::Planned,
+        NodeOutcome::Planned { .. } | NodeOutcome::Waiting { .. } => ProgressOutcome::Planned,
     }
 }

@@ -62,7 +62,9 @@ impl NodeEnd {
             NodeOutcome::Done { operations, .. } | NodeOutcome::Planned { operations } => {
                 (outcome.as_str(), format_count(*operations, "operation"))
             }
-            NodeOutcome::Nothing | NodeOutcome::NotReached { .. } => (outcome.as_str(), String::new()),
+            NodeOutcome::Nothing | NodeOutcome::NotReached { .. } | NodeOutcome::Waiting { .. } => {
+                (outcome.as_str(), String::new())
+            }
         };
 
         steps += match outcome.health() {
@@ -78,7 +80,7 @@ impl NodeEnd {
     fn paint_state(&self, paint: Paint) -> String {
         match self.state {
             "done" => paint.added(self.state),
-            "nothing to do" | "planned" => self.state.to_owned(),
+            "nothing to do" | "planned" | "waiting" => self.state.to_owned(),
             state => paint.bad(state),
         }
     }

@@ -4,24 +4,48 @@ use super::node_names::fold_names;
 use super::terminal_text::{format_age, measure_width};
 use super::{Paint, TextTable, terminal_width};
 use std::collections::BTreeSet;
+use std::sync::Arc;
+use suil_base::core::OrderBy;
 use suil_base::core::plural::format_count;
-use suil_hosts::catalogue::Catalogue;
+use suil_hosts::catalogue::{Catalogue, NodeRoles, Workspace};
 use suil_hosts::plan::ModuleSet;
 
 /// The largest width of the names of a group.
 const WIDTH: usize = 60;
 
+pub struct ListedNode {
+    name: Arc<str>,
+    roles: NodeRoles,
+    modules: Arc<[String]>,
+}
+
+/// The nodes of the catalogue and the `waiting` nodes, by name.
+pub fn list_nodes(workspace: &Workspace, catalogue: &Catalogue, waiting: &[&str]) -> Vec<ListedNode> {
+    let mut nodes = Vec::new();
+    for entry in &catalogue.entries {
+        nodes.push(ListedNode { name: entry.name.clone(), roles: entry.roles.clone(), modules: entry.modules.clone() });
+    }
+
+    // The plan of a waiting node reports the problems of its data.
+    for file in waiting.iter().filter_map(|node| workspace.node_file(node).ok()) {
+        let modules = file.lookup_layers(workspace).map(|layers| layers.modules.clone()).unwrap_or_default();
+        nodes.push(ListedNode { name: file.name.clone(), roles: file.roles.clone(), modules });
+    }
+    nodes.order_by(|one, other| one.name.cmp(&other.name));
+    nodes
+}
+
 /// One line per group of nodes with the same role and modules, so fifty equal nodes need one line. `read` returns the
 /// age of a node's last facts in seconds.
 pub fn render(
-    catalogue: &Catalogue,
+    listed: &[ListedNode],
     modules: &ModuleSet,
     only: &BTreeSet<String>,
     read: impl Fn(&str) -> Option<i64>,
     paint: Paint,
 ) -> String {
     let mut groups: Vec<(String, String, Vec<String>)> = Vec::new();
-    for entry in &catalogue.entries {
+    for entry in listed {
         let modules = entry.modules.iter().filter(|m| modules.is_selected(m, only));
         let modules = modules.map(|m| m.to_string()).collect::<Vec<_>>().join(", ");
         let role = entry.roles.to_string();
@@ -38,15 +62,15 @@ pub fn render(
 
     format!(
         "{}\n{}{}\n",
-        paint.heading(&format_count(catalogue.entries.len(), "node")),
+        paint.heading(&format_count(listed.len(), "node")),
         table.render(terminal_width(), paint),
-        render_skipped_modules(catalogue, modules, only)
+        render_skipped_modules(listed, modules, only)
     )
 }
 
 /// One line, if Ansible still applies some of the modules.
-pub fn render_skipped_modules(catalogue: &Catalogue, modules: &ModuleSet, only: &BTreeSet<String>) -> String {
-    let all = catalogue.entries.iter().flat_map(|entry| entry.modules.iter().map(String::as_str));
+pub fn render_skipped_modules(listed: &[ListedNode], modules: &ModuleSet, only: &BTreeSet<String>) -> String {
+    let all = listed.iter().flat_map(|entry| entry.modules.iter().map(String::as_str));
     let skipped: BTreeSet<&str> = all.filter(|name| only.is_empty() && modules.stays_with_ansible(name)).collect();
     match Vec::from_iter(skipped).join(", ") {
         names if names.is_empty() => names,

@@ -99,20 +99,21 @@ impl<'a> ApplyTerminal<'a> {
 }
 
 impl ApplyFrontend for ApplyTerminal<'_> {
-    fn show_nodes(&self, driver: &HostDriver, catalogue: &Catalogue) -> Result<(), Problem> {
+    fn show_nodes(&self, driver: &HostDriver, catalogue: &Catalogue, waiting: &[&str]) -> Result<(), Problem> {
         if !self.is_text() {
             return Ok(());
         }
 
         let (modules, only) = (&driver.context.modules, &driver.options.modules);
-        if catalogue.entries.len() <= 1 && !self.options.planning.full {
-            return ui::print_stdout(&ui::selected_nodes::render_skipped_modules(catalogue, modules, only));
+        let nodes = ui::selected_nodes::list_nodes(&driver.context.workspace, catalogue, waiting);
+        if nodes.len() <= 1 && !self.options.planning.full {
+            return ui::print_stdout(&ui::selected_nodes::render_skipped_modules(&nodes, modules, only));
         }
 
         let find_age = |node: &str| {
             find_last_read(driver.context.workspace.root(), node).map(|at| (clock::now() - at).num_seconds())
         };
-        ui::print_stdout(&ui::selected_nodes::render(catalogue, modules, only, find_age, Paint::ON))
+        ui::print_stdout(&ui::selected_nodes::render(&nodes, modules, only, find_age, Paint::ON))
     }
 
     fn show_output_nodes(&self, count: usize) {

@@ -71,7 +71,7 @@ fn print_facts(
     let prepared = planner.prepare()?;
     let targets = prepared.iter().map(|prepared| &prepared.target);
     let addresses: NodeAddresses = targets.map(|target| (target.node.clone(), target.host.clone())).collect();
-    let mut planned_run = planner.plan(prepared, &|_| Ok(()))?.planned_run;
+    let mut planned_run = planner.plan(prepared)?.planned_run;
 
     // Reading has no order and no halves, so the limit is for all environments together.
     let nodes = planned_run.nodes.iter().map(|(node, _)| node.clone()).collect();

@@ -106,11 +106,8 @@ pub fn write_plan(
         modules: driver.context.read_module_code(names)?,
         nodes,
         digest_key,
-        left_out: planned_run
-            .unplanned_nodes()
-            .into_iter()
-            .chain(waiting.iter().map(|one| (one.node.clone(), one.why())))
-            .collect_map(),
+        left_out: planned_run.unplanned_nodes(),
+        waiting: waiting.iter().map(|one| (one.node.clone(), one.why())).collect_map(),
     };
     write_plan_file(path, &saved.to_plain_value(&mask))
 }

@@ -55,6 +55,7 @@ impl OutcomeView<'_> {
             // The plan has just said what is planned, and where nothing is to do.
             let is_told = |(node, outcome): &&(String, run::NodeOutcome)| match outcome {
                 run::NodeOutcome::Planned { .. } => true,
+                run::NodeOutcome::Waiting { .. } => !nodes.were_applied,
                 run::NodeOutcome::Nothing => !nodes.changing.contains(node),
                 _ => false,
             };
@@ -100,7 +101,9 @@ impl OutcomeView<'_> {
         }
 
         // A plan without operations counts too: its node is unproven, or has drifted.
-        let waits = outcomes.iter().any(|(_, outcome)| matches!(outcome, run::NodeOutcome::Planned { .. }));
+        let waits = outcomes
+            .iter()
+            .any(|(_, outcome)| matches!(outcome, run::NodeOutcome::Planned { .. } | run::NodeOutcome::Waiting { .. }));
         if waits && self.detailed_exitcode { ExitKind::Differences } else { ExitKind::Done }
     }
 }

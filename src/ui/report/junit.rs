@@ -109,6 +109,7 @@ fn get_check_result(node: &NodeReport) -> JunitResult {
         "done" | "nothing to do" => JunitResult::Passed,
         "not reached" => JunitResult::Error(first, others.join("\n")),
         "planned" => JunitResult::Skipped("planned".to_owned()),
+        "waiting" => JunitResult::Skipped(format!("waiting: {}", others.first().unwrap_or(&"it needs another round"))),
         "failed" if !others.is_empty() => JunitResult::Failure(first, others.join("\n")),
         _ => JunitResult::Skipped("not checked".to_owned()),
     }

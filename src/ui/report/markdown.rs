@@ -57,6 +57,7 @@ fn render_run(story: &RunReport, details: &OperationDetails) -> String {
                 of.iter().fold((0, 0), |(p, q), node| (p + node.end.operations, q + node.end.planned));
             let operations = match word {
                 "planned" => planned.to_string(),
+                "waiting" => "not planned yet".to_owned(),
                 _ if performed == planned => performed.to_string(),
                 _ => format!("{performed} of {planned}"),
             };

@@ -157,6 +157,28 @@ impl NodeDependents {
         self.link_witnesses(changed, &witnesses)
     }
 
+    /// The other nodes whose lookups read one of the `providers`, by name, each with such a provider.
+    pub fn list_readers(&self, providers: &[&str]) -> Vec<(&NodeEntry, &str)> {
+        let providers: BTreeMap<&str, &NodeEntry> =
+            providers.iter().filter_map(|node| self.find_entry(node)).map(|entry| (&*entry.name, entry)).collect_map();
+
+        let mut found: BTreeMap<usize, &str> = BTreeMap::new();
+        for (answer, readers) in &self.by_lookup {
+            // A fact that does not exist yet gives no value.
+            let of_facts = answer.list_source_nodes().filter_map(|node| providers.get(node));
+            let of_values = providers.values().filter(|entry| !answer.range_of_node(entry.number).is_empty());
+            let Some(provider) = of_values.chain(of_facts).copied().next() else { continue };
+
+            for reader in readers {
+                let known = found.entry(*reader).or_insert(&provider.name);
+                *known = (*known).min(&*provider.name);
+            }
+        }
+
+        let readers = found.into_iter().filter_map(|(reader, provider)| Some((self.entries.get(reader)?, provider)));
+        readers.filter(|(entry, _)| !providers.contains_key(&*entry.name)).collect()
+    }
+
     fn link_witnesses(&self, changed: &[&str], witnesses: &[(usize, &NodeEntry)]) -> Vec<ChosenWitness> {
         let changed_roles: BTreeSet<&NodeRoles> =
             changed.iter().filter_map(|node| Some(&self.find_entry(node)?.roles)).collect();

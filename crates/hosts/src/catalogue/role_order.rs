@@ -91,6 +91,15 @@ impl Workspace {
         Ok(edges.keys().map(|role| (role.clone(), find_all_before(&edges, role))).collect())
     }
 
+    /// The place of the name in `after` that puts the `later` roles after the `earlier` ones.
+    pub fn find_after_place(&self, later: &NodeRoles, earlier: &NodeRoles) -> Option<Place> {
+        let order = self.role_order(later.iter()).ok()?;
+        let mut names = later.iter().filter_map(|role| self.read_after(role).ok()).flatten();
+        let found =
+            names.find(|(name, _)| earlier.contains(name) || order.before(name).any(|role| earlier.contains(role)));
+        found.map(|(_, place)| place)
+    }
+
     /// The names in `after` of a role, which must be roles of the workspace, with their places.
     fn read_after(&self, role: &str) -> Result<Vec<(String, Place)>> {
         let Some(layer) = self.role_layer_of(role)? else { return Ok(Vec::new()) };

@@ -3,7 +3,7 @@
 use super::program_checks::insert_program_checks;
 use super::shell_programs::list_programs;
 use crate::resource::commands::in_force::InForceFact;
-use crate::resource::{FactRequest, Facts};
+use crate::resource::{FactRequest, Facts, is_stock_place};
 use suil_base::core::{Place, PlainValue, Problem, shell, source_text::trim_single_line};
 
 /// The largest text of a fact, in bytes.
@@ -41,6 +41,11 @@ impl DeclaredFact {
         match &self.reading {
             FactReading::File(text) | FactReading::Exists(text) | FactReading::Output { command: text, .. } => text,
         }
+    }
+
+    /// The user, if this is the fact with which a stock module reads a public SSH key.
+    pub fn find_key_owner(&self) -> Option<&str> {
+        self.name.strip_prefix("public_keys.").filter(|_| self.place.is_some_and(is_stock_place))
     }
 
     pub fn request(&self) -> FactRequest {

@@ -38,7 +38,7 @@ mod wrong_declaration;
 
 pub use crate::resource::is_stock_place;
 pub use collector::{CollectorKind, ModuleCollector};
-pub use declared_fact::DeclaredFact;
+pub use declared_fact::{DeclaredFact, FactReading};
 pub use derived_texts::DerivedTexts;
 pub use fact_difference::{FactDifference, compare_facts};
 pub use influence::{LineInfluence, ResourceInfluences, ValueInfluence};

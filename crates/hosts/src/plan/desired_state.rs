@@ -1,10 +1,12 @@
 //! The desired state of a node: its modules with their configs, resources and collectors. It is built from the
 //! catalogue before suil connects.
 
+mod fact_forecast;
 mod read_values;
 mod requests;
 mod secret_files;
 
+pub use fact_forecast::{FactForecast, FactOutlook};
 pub use read_values::DesiredSnapshot;
 pub use secret_files::{DeclaredAccess, find_secret_file};
 

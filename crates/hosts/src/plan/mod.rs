@@ -58,7 +58,9 @@ pub use crate::resource::{
 };
 pub use crate::resource::{Choice, Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;
-pub use desired_state::{CollectedFacts, DesiredState, ForceReason, ModuleFilter, ModuleHistory, ModuleState};
+pub use desired_state::{
+    CollectedFacts, DesiredState, FactForecast, FactOutlook, ForceReason, ModuleFilter, ModuleHistory, ModuleState,
+};
 pub use environment_rollout::EnvironmentRollout;
 pub use leftovers::{LastingChanges, LeftoverReport, Leftovers, LoginSudo, PackageSurvey};
 pub use module_set::{ModuleSet, find_schema_defaults};

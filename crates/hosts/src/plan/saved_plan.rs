@@ -5,10 +5,12 @@
 
 pub mod changed_inputs;
 mod plan_reader;
+mod remaining_work;
 mod saved_node;
 mod saved_operation;
 
 pub use plan_reader::OWN;
+pub use remaining_work::find_finished_operations;
 pub use saved_node::{NodeAnswers, NodeInputs, SavedModule, SavedNode, SavedValue};
 pub use saved_operation::SavedOperation;
 
@@ -34,6 +36,8 @@ pub struct SavedPlan {
     pub digest_key: PlanDigestKey,
     /// Selected nodes that could not be planned, and why. They are not part of the plan.
     pub left_out: BTreeMap<String, String>,
+    /// Selected nodes that can be planned only after this plan is applied, and why. Missing in plans of earlier versions.
+    pub waiting: BTreeMap<String, String>,
 }
 
 /// The key for the digests in a saved plan. It is stored with the plan, which may be applied in another copy of the
@@ -79,8 +83,9 @@ impl SavedPlan {
     /// The whole file as data, with its own digest at the end.
     pub fn to_plain_value(&self, mask: &Mask) -> PlainValue {
         let words = |all: &[String]| all.iter().map(|word| PlainValue::Str(mask.apply(word))).collect::<PlainValue>();
-        let left_out =
-            self.left_out.iter().map(|(node, why)| (node.clone(), PlainValue::Str(mask.apply(why)))).collect();
+        let reasons = |nodes: &BTreeMap<String, String>| {
+            nodes.iter().map(|(node, why)| (node.clone(), PlainValue::Str(mask.apply(why)))).collect::<PlainValue>()
+        };
         let mut plain = PlainValue::from_iter([
             ("version", PlainValue::Int(VERSION)),
             ("suil", PlainValue::from(&self.suil)),
@@ -102,8 +107,11 @@ impl SavedPlan {
             ),
             ("modules", PlainValue::from_serialize(&self.modules)),
             ("nodes", PlainValue::from_serialize(&self.nodes)),
-            ("left_out", left_out),
+            ("left_out", reasons(&self.left_out)),
         ]);
+        if !self.waiting.is_empty() {
+            plain.set("waiting", reasons(&self.waiting));
+        }
         if self.chosen.prune
             && let PlainValue::Map(map) = &mut plain
             && let Some(selection) = map.get_mut("selection")

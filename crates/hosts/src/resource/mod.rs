@@ -35,7 +35,7 @@ pub mod used_resources;
 pub mod yaml_wording;
 
 pub use absent_facts::add_absent_facts;
-pub use accounts::user::{find_uid, find_user_attributes, to_user_id};
+pub use accounts::user::{find_home, find_uid, find_user_attributes, to_user_id};
 pub use accounts::user_attributes::UserAttributes;
 pub use accounts::user_change::to_membership_id;
 pub use commands::health_check::{HealthProbe, HealthSettings, find_health_settings};

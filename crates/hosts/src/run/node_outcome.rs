@@ -4,7 +4,8 @@ use crate::plan::{NodePlan, ON_HOLD};
 use suil_base::core::{Advice, OriginalCommand, PlainValue, Problem, problem::ProblemKind};
 
 /// The names of all results, in the order of the last line of output.
-pub const OUTCOME_NAMES: [&str; 6] = ["failed", "in doubt", "not reached", "done", "planned", "nothing to do"];
+pub const OUTCOME_NAMES: [&str; 7] =
+    ["failed", "in doubt", "not reached", "done", "planned", "waiting", "nothing to do"];
 
 /// The result of a node.
 #[derive(Clone, Debug)]
@@ -27,6 +28,8 @@ pub enum NodeOutcome {
     NotReached { problems: Vec<Problem> },
     /// A dry run, or the user said no: this number of operations is planned.
     Planned { operations: usize },
+    /// The node can be planned only after this round.
+    Waiting { why: String },
 }
 
 /// The state of a node after its run, according to its health checks, services and ports.
@@ -86,7 +89,10 @@ impl NodeOutcome {
         let problems = match self {
             NodeOutcome::Failed { problems, .. } | NodeOutcome::NotReached { problems } => problems.as_mut_slice(),
             NodeOutcome::InDoubt { problem, .. } => std::slice::from_mut(problem),
-            NodeOutcome::Done { .. } | NodeOutcome::Nothing | NodeOutcome::Planned { .. } => return,
+            NodeOutcome::Done { .. }
+            | NodeOutcome::Nothing
+            | NodeOutcome::Planned { .. }
+            | NodeOutcome::Waiting { .. } => return,
         };
         for problem in problems {
             problem.change_advice(&change);
@@ -102,6 +108,7 @@ impl NodeOutcome {
             NodeOutcome::InDoubt { .. } => "in doubt",
             NodeOutcome::NotReached { .. } => "not reached",
             NodeOutcome::Planned { .. } => "planned",
+            NodeOutcome::Waiting { .. } => "waiting",
         }
     }
 
@@ -134,7 +141,10 @@ impl NodeOutcome {
         match self {
             NodeOutcome::Failed { problems, .. } | NodeOutcome::NotReached { problems } => problems.iter().collect(),
             NodeOutcome::InDoubt { problem, .. } => vec![problem],
-            NodeOutcome::Done { .. } | NodeOutcome::Nothing | NodeOutcome::Planned { .. } => Vec::new(),
+            NodeOutcome::Done { .. }
+            | NodeOutcome::Nothing
+            | NodeOutcome::Planned { .. }
+            | NodeOutcome::Waiting { .. } => Vec::new(),
         }
     }
 
@@ -145,7 +155,7 @@ impl NodeOutcome {
         let NodeOutcome::Done { operations: done, .. } = earlier else { return self };
         match self {
             NodeOutcome::Done { operations, health } => NodeOutcome::Done { operations: operations + done, health },
-            NodeOutcome::Nothing => earlier.clone(),
+            NodeOutcome::Nothing | NodeOutcome::Waiting { .. } => earlier.clone(),
             NodeOutcome::Failed { performed, planned, problems, operations, health } => NodeOutcome::Failed {
                 performed: performed + done,
                 planned: planned + done,
@@ -182,7 +192,7 @@ impl NodeOutcome {
                 (*performed, *planned)
             }
             NodeOutcome::Planned { operations } => (0, *operations),
-            NodeOutcome::Nothing | NodeOutcome::NotReached { .. } => (0, 0),
+            NodeOutcome::Nothing | NodeOutcome::NotReached { .. } | NodeOutcome::Waiting { .. } => (0, 0),
         };
         let mut outcome = PlainValue::from_iter([
             ("outcome", PlainValue::from(self.as_str())),
@@ -190,6 +200,9 @@ impl NodeOutcome {
             ("planned", PlainValue::from(planned)),
             ("problems", self.problems().into_iter().map(|p| PlainValue::from(&p.what)).collect()),
         ]);
+        if let NodeOutcome::Waiting { why } = self {
+            outcome.set("problems", PlainValue::from(vec![PlainValue::from(why)]));
+        }
         if let Some(health) = self.health() {
             outcome.set("health", health.as_str());
         }

@@ -94,4 +94,9 @@ impl LookupAnswer {
     pub fn range_of_node(&self, node: u32) -> std::ops::Range<usize> {
         self.nodes.partition_point(|n| *n < node)..self.nodes.partition_point(|n| *n <= node)
     }
+
+    /// The nodes whose facts it reads.
+    pub fn list_source_nodes(&self) -> impl Iterator<Item = &str> {
+        self.facts.iter().map(|fact| &*fact.node)
+    }
 }

@@ -47,6 +47,8 @@ pub struct NodeEvidence {
     pub lost_layers: Problems,
     /// The keys, sudo rules and groups that the plan would revoke in spite of that.
     pub unsure_revocations: Vec<ResourceId>,
+    /// The key of the newest run that the node remembered.
+    pub last_run: Option<String>,
 }
 
 /// The answers to the questions that one plan raises. The plan itself has those that it shows, such as its takeovers.

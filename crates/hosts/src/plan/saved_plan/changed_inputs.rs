@@ -64,7 +64,8 @@ pub fn check_nodes(
     selected: &BTreeSet<String>,
     exists: &dyn Fn(&str) -> bool,
 ) -> Result<(), Problems> {
-    let planned: BTreeSet<&String> = saved.nodes.iter().map(|node| &node.name).chain(saved.left_out.keys()).collect();
+    let unplanned = saved.left_out.keys().chain(saved.waiting.keys());
+    let planned: BTreeSet<&String> = saved.nodes.iter().map(|node| &node.name).chain(unplanned).collect();
     let came = selected.iter().filter(|node| !planned.contains(node));
     let came = came
         .map(|node| ChangedInput::new(format!("node `{node}` is selected now, but was not when the plan was made")));

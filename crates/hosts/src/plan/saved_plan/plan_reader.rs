@@ -141,6 +141,10 @@ fn read_plan(cursor: &PlanFileCursor<'_>) -> Result<SavedPlan, Problem> {
             Some(_) => PlanDigestKey::Sealed(cursor.key("digest_key")?.text()?),
         },
         left_out: cursor.key("left_out")?.map(PlanFileCursor::text)?,
+        waiting: match cursor.value.get("waiting") {
+            Some(_) => cursor.key("waiting")?.map(PlanFileCursor::text)?,
+            None => BTreeMap::new(),
+        },
     })
 }
 

@@ -49,6 +49,7 @@ fn whole() -> SavedPlan {
         nodes: vec![node],
         digest_key: PlanDigestKey::Sealed("!ENC[aa]".into()),
         left_out: texts(&[("m", "it is away")]),
+        waiting: texts(&[("w", "it reads a new key")]),
     }
 }
 

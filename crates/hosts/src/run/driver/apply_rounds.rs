@@ -1,9 +1,10 @@
 //! The loop of an apply: each round is planned, recorded, shown, confirmed and applied.
 
 use super::booting_nodes::ServerAge;
+use super::deleted_nodes::{NoteUpdates, warn_of_deleted_nodes};
 use super::moved_jobs::warn_of_moved_jobs;
 use super::{ExpectedPlan, HostDriver, PlannedRound, RoundPlanner};
-use crate::catalogue::{Catalogue, NodeSelection, Workspace, warn_of_node_data};
+use crate::catalogue::{Catalogue, NodeDependents, NodeSelection, Workspace, warn_of_node_data};
 use crate::plan::{NodePlan, RoleRules, Rollout, RolloutLimits, review::Decision};
 use crate::run::planning::environment_limits::count_failures;
 use crate::run::planning::second_plan::PlannedStates;
@@ -13,7 +14,7 @@ use crate::run::rounds::{AppliedRound, DeferredNode, FinishedRounds};
 use crate::run::{HostRunResult, NodeOutcome, PlannedRun, RunMode, RunRecorder, layer_runner};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{Advice, PlainValue, Problem, Problems, Result, clock, problem::ProblemKind, shell};
+use suil_base::core::{Advice, OrderBy, PlainValue, Problem, Problems, Result, clock, problem::ProblemKind, shell};
 
 /// The nodes of an apply or a dry run, and their order.
 pub struct ApplyRequest<'a> {
@@ -42,8 +43,8 @@ pub struct RoundResult<'a> {
 
 /// The user's side of an apply. An error of any method ends the run.
 pub trait ApplyFrontend {
-    /// Lists nodes before suil connects to them.
-    fn show_nodes(&self, driver: &HostDriver, catalogue: &Catalogue) -> Result<(), Problem>;
+    /// Lists the nodes of a round before suil connects to them. The catalogue lacks the nodes that may be `waiting`.
+    fn show_nodes(&self, driver: &HostDriver, catalogue: &Catalogue, waiting: &[&str]) -> Result<(), Problem>;
     /// Says that the file with the nodes of outputs was written.
     fn show_output_nodes(&self, count: usize);
     /// Shows the plan of a round, with the warnings of its nodes.
@@ -127,7 +128,8 @@ impl ApplyRound<'_> {
     /// Returns the nodes of the next round.
     fn run(mut self, selection: &NodeSelection) -> Result<NextNodes> {
         let driver = self.driver;
-        let mut round = self.plan(selection)?;
+        let (mut round, dependents) = self.plan(selection)?;
+        let reader_warnings = self.warn_of_unselected_readers(&round, dependents);
         let mut more = Vec::from_iter(self.request.saved.map(|saved| ("saved", saved.to_plain_value())));
         if !round.waiting.is_empty() {
             more.push(("waiting", round.waiting.iter().map(DeferredNode::to_plain_value).collect()));
@@ -140,6 +142,8 @@ impl ApplyRound<'_> {
         }
         self.frontend.show_plan(driver, &round)?;
         driver.frontend.warn(&self.warn_of_spared_nodes(&round.planned_run));
+        driver.frontend.warn(&warn_of_deleted_nodes(&driver.context, &round.planned_run));
+        driver.frontend.warn(&reader_warnings);
         match self.confirm(&mut round) {
             Ok(true) => self.apply(round, &recorder),
             answer => {
@@ -147,7 +151,11 @@ impl ApplyRound<'_> {
                     if answer.is_ok() { self.frontend.keep_plan(driver, &mut round, &more)? } else { Vec::new() };
                 let environments = round.planned_run.plan.rollout.environments.iter_mut();
                 problems.extend(environments.filter_map(|environment| environment.excess_unreachable.take()));
-                let outcomes = driver.abandon_plan(round.planned_run);
+                problems.extend(self.explain_declined_round().filter(|_| answer.is_ok()));
+
+                let mut outcomes = driver.abandon_plan(round.planned_run);
+                outcomes.extend(round.waiting.iter().map(DeferredNode::to_waiting_outcome));
+                outcomes.order_by(|(one, _), (other, _)| one.cmp(other));
                 let mut result = RoundResult {
                     outcomes: &outcomes,
                     problems,
@@ -164,7 +172,26 @@ impl ApplyRound<'_> {
         }
     }
 
-    fn plan(&self, selection: &NodeSelection) -> Result<PlannedRound> {
+    /// A run that leaves out a waiting node has not succeeded.
+    fn explain_declined_round(&self) -> Option<Problem> {
+        let mut outcomes = self.finished.outcomes().values();
+        if self.driver.cancellation.is_requested()
+            || !outcomes.any(|outcome| matches!(outcome, NodeOutcome::Waiting { .. }))
+        {
+            return None;
+        }
+
+        let mut advice = Advice::for_unfinished_nodes().repeat_after("run ").text(" to continue");
+        advice.set_original(&self.driver.options.original);
+        Some(
+            Problem::new("the run is incomplete: the nodes that have waited were not applied")
+                .kind(ProblemKind::Refused)
+                .advise(advice),
+        )
+    }
+
+    /// Also returns the index of all nodes, if the round changes a machine.
+    fn plan(&self, selection: &NodeSelection) -> Result<(PlannedRound, Option<NodeDependents>)> {
         let (driver, workspace, saved) = (self.driver, &self.driver.context.workspace, self.request.saved);
         // The nodes of a saved plan depend on nothing that this apply changes.
         let mut planner = RoundPlanner::open(driver, selection, self.finished.blocked_layers(), saved.is_none())?;
@@ -175,14 +202,18 @@ impl ApplyRound<'_> {
         if driver.options.mode == RunMode::Apply && driver.earlier_rounds.is_empty() {
             write_planning_note(workspace.root(), planner.catalogue.entries.iter().map(|entry| &*entry.name))?;
         }
-        self.frontend.show_nodes(driver, &planner.catalogue)?;
+        let left_out = saved.map(ExpectedPlan::list_waiting_nodes).unwrap_or_default();
+        let waiting = planner.list_waiting_nodes().chain(left_out.iter().map(|deferred| deferred.node.as_str()));
+        self.frontend.show_nodes(driver, &planner.catalogue, &Vec::from_iter(waiting))?;
         driver.frontend.warn(&planner.catalogue.warnings);
         if self.finished.outcomes().is_empty() {
             driver.frontend.warn(&warn_of_node_data(workspace, &planner.catalogue.entries));
         }
 
-        let mut round = planner.plan(prepared, &|more| self.frontend.show_nodes(driver, more))?;
-        if driver.options.mode == RunMode::Apply && saved.is_none() {
+        let mut round = planner.plan(prepared)?;
+        round.waiting.extend(left_out);
+        let will_be_applied = driver.options.mode == RunMode::Apply || driver.options.saved_form.is_some();
+        if will_be_applied && saved.is_none() {
             driver.postpone_later_environments(&mut round);
         }
         if round.planned_run.nodes.is_empty() && round.waiting.is_empty() && !selection.roles.is_empty() {
@@ -190,27 +221,49 @@ impl ApplyRound<'_> {
             driver.frontend.warn(&[warning.help("set `role` in the file of a node; `suil nodes` lists all")]);
         }
         driver.frontend.warn(&lookup_record::warn_of_shrunken_lookups(workspace, &round.catalogue.reads));
-        let is_in_run = |node: &str| {
-            round.catalogue.entries.iter().any(|entry| *entry.name == *node)
-                || round.waiting.iter().any(|waiting| waiting.node == node)
-                || self.finished.outcomes().iter().any(|(finished, _)| finished == node)
-        };
+        let is_in_run = |node: &str| self.is_in_run(&round, node);
         let (entries, plans) = (&round.catalogue.entries, &round.planned_run.plan.nodes);
         driver.frontend.warn(&warn_of_moved_jobs(workspace, entries, plans, is_in_run)?);
 
         self.build_rollout(&mut round)?;
-        let chosen =
-            round.planned_run.choose_witnesses(&driver.context, &driver.options, &self.request.nodes_of_other_shards);
-        if let Err(problems) = chosen.and_then(|()| saved.map_or(Ok(()), |saved| saved.check_after(&mut round))) {
-            driver.abandon_plan(round.planned_run);
-            return Err(problems);
+        let checked = saved.map_or(Ok(()), |saved| saved.check_after(&mut round));
+        let dependents = match checked.and_then(|()| round.planned_run.index_dependents(&driver.context)) {
+            Ok(dependents) => dependents,
+            Err(problems) => {
+                driver.abandon_plan(round.planned_run);
+                return Err(problems);
+            }
+        };
+        if let Some(dependents) = &dependents {
+            let excluded = &self.request.nodes_of_other_shards;
+            round.planned_run.choose_witnesses(&driver.context, &driver.options, dependents, excluded);
         }
 
         // A saved plan has their operations, and a dry run shows them.
         if driver.options.mode == RunMode::Apply {
             driver.runtime.block_on(round.planned_run.skip_nodes_on_hold());
         }
-        Ok(round)
+        Ok((round, dependents))
+    }
+
+    fn is_in_run(&self, round: &PlannedRound, node: &str) -> bool {
+        round.planned_run.find_node(node).is_some()
+            || round.waiting.binary_search_by(|waiting| waiting.node.as_str().cmp(node)).is_ok()
+            || self.finished.outcomes().contains_key(node)
+    }
+
+    /// The plan is right without this advice, so a failure to find it is only a warning too.
+    fn warn_of_unselected_readers(&self, round: &PlannedRound, dependents: Option<NodeDependents>) -> Problems {
+        let Some(dependents) = dependents else { return Problems::new() };
+        let is_selected = |node: &str| self.is_in_run(round, node) || self.request.nodes_of_other_shards.contains(node);
+
+        let found = self.driver.with_runner(async |runner| {
+            runner.warn_of_unselected_readers(&round.planned_run, &dependents, &is_selected).await
+        });
+        match found {
+            Ok(warning) => Problems::from_iter(warning),
+            Err(problems) => problems.into_iter().map(|problem| problem.kind(ProblemKind::Warning)).collect(),
+        }
     }
 
     fn build_rollout(&self, PlannedRound { catalogue, planned_run, waiting, .. }: &mut PlannedRound) -> Result<()> {
@@ -274,7 +327,7 @@ impl ApplyRound<'_> {
 
     fn apply(mut self, round: PlannedRound, recorder: &Arc<RunRecorder>) -> Result<NextNodes> {
         let (driver, context) = (self.driver, &*self.driver.context);
-        let PlannedRound { catalogue, mut planned_run, waiting, layers, .. } = round;
+        let PlannedRound { catalogue, mut planned_run, waiting, layers, precedence, facts, .. } = round;
         driver.runtime.block_on(planned_run.stop_nodes(Decision::Ask));
         self.spare_unfinishable_changes(&mut planned_run);
         let waiting_names: BTreeSet<String> = waiting.iter().map(|deferred| deferred.node.clone()).collect();
@@ -286,7 +339,9 @@ impl ApplyRound<'_> {
             planned_run.plan.nodes.iter().any(NodePlan::changes_machine).then(|| recorder.to_record().id);
         let with_layers = layer_runner::find_nodes_with_layers(&planned_run.plan);
         let states = has_operations.then(|| PlannedStates::new(&planned_run));
+        let note_updates = NoteUpdates::new(context, &planned_run);
         let HostRunResult { mut outcomes, mut problems } = driver.apply_plan(planned_run, recorder, None);
+        note_updates.store_applied(&outcomes);
         let may_plan_again = self.request.saved.is_none() && problems.is_empty();
         let overtaken = if may_plan_again { driver.take_overtaken_nodes(&mut outcomes) } else { BTreeSet::new() };
 
@@ -302,7 +357,7 @@ impl ApplyRound<'_> {
         let outdated =
             states.filter(|_| !is_halted).map(|states| states.find_outdated(context, &driver.options, &outcomes));
 
-        let needs = waiting.iter().flat_map(|node| &node.needs);
+        let needs = waiting.iter().flat_map(DeferredNode::needs);
         let booting = needs.filter(|need| need.is_for_connection()).map(|need| need.reader.clone()).collect();
 
         // The output of an unchanged stack is checked too.
@@ -314,9 +369,12 @@ impl ApplyRound<'_> {
         let mut holders: Vec<String> = entries.map(|entry| entry.name.to_string()).collect();
         holders.retain(|holder| outcomes.iter().any(|(node, outcome)| node == holder && !outcome.is_failure()));
 
+        let waiting_outcomes = Vec::from_iter(waiting.iter().map(DeferredNode::to_waiting_outcome));
         let mut next = self.finished.find_next_round(AppliedRound {
             outcomes,
             waiting,
+            precedence,
+            facts,
             layers,
             unplanned_layers: layer_runner::list_unplanned_layers(context, &with_layers),
             outdated: outdated.unwrap_or_default(),
@@ -343,6 +401,8 @@ impl ApplyRound<'_> {
             next.outcomes.extend(unstarted.map(|node| (node, NodeOutcome::NotReached { problems: found.clone() })));
             problems.extend(found);
         }
+        next.outcomes.extend(waiting_outcomes.into_iter().filter(|(node, _)| next_nodes.nodes.contains(node)));
+        next.outcomes.order_by(|(one, _), (other, _)| one.cmp(other));
 
         let mut result = RoundResult {
             outcomes: &next.outcomes,

@@ -4,6 +4,7 @@ use super::{HostDriver, PlannedRound, RoundPlanner, node_commands::list_problems
 use crate::plan::saved_plan::{OWN, PlanOrigin, SavedPlan, changed_inputs};
 use crate::run::PreparedNode;
 use crate::run::read::saved_nodes;
+use crate::run::rounds::{DeferralReason, DeferredNode};
 use suil_base::core::{Mask, PlainValue, Problem, Problems, problem::ProblemKind, secret_digest::DigestForm};
 
 /// A saved plan that is being applied.
@@ -29,6 +30,13 @@ impl ExpectedPlan {
             ("made", PlainValue::from(&self.saved.made.at)),
             ("by", PlainValue::from(&self.saved.made.by)),
         ])
+    }
+
+    /// The nodes that were waiting when the plan was made.
+    pub(super) fn list_waiting_nodes(&self) -> Vec<DeferredNode> {
+        let defer =
+            |(node, why): (&String, &String)| DeferredNode::new(node.clone(), DeferralReason::SavedPlan(why.clone()));
+        self.saved.waiting.iter().map(defer).collect()
     }
 
     /// Returns a warning for each selected node that could not be planned.

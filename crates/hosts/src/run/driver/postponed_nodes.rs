@@ -3,7 +3,7 @@
 use super::{HostDriver, PlannedRound};
 use crate::plan::CHANGED_SINCE_PLAN;
 use crate::run::NodeOutcome;
-use crate::run::rounds::DeferredNode;
+use crate::run::rounds::{DeferralReason, DeferredNode};
 use std::collections::BTreeSet;
 use suil_base::core::OrderBy;
 
@@ -25,14 +25,23 @@ impl HostDriver {
 
         let planned = round.planned_run.nodes.iter().map(|(node, _)| node);
         let later: BTreeSet<String> = planned.filter(|node| is_later(node)).cloned().collect();
-        self.runtime.block_on(round.planned_run.remove_nodes(&later));
-        round.catalogue.entries.retain(|entry| !later.contains(&*entry.name));
-        round.layers.retain(|need| !later.contains(&need.layer.node));
+        self.drop_plans(round, &later);
 
         // Their facts may come from nodes that are now postponed themselves.
-        round.waiting.iter_mut().filter(|one| is_later(&one.node)).for_each(|one| one.needs.clear());
-        round.waiting.extend(later.into_iter().map(|node| DeferredNode { node, needs: Vec::new() }));
+        round
+            .waiting
+            .iter_mut()
+            .filter(|one| is_later(&one.node))
+            .for_each(|one| one.reason = DeferralReason::Environment);
+        round.waiting.extend(later.into_iter().map(|node| DeferredNode::new(node, DeferralReason::Environment)));
         round.waiting.order_by(|a, b| a.node.cmp(&b.node));
+    }
+
+    /// Takes planned nodes out of the round.
+    pub(super) fn drop_plans(&self, round: &mut PlannedRound, nodes: &BTreeSet<String>) {
+        self.runtime.block_on(round.planned_run.remove_nodes(nodes));
+        round.catalogue.entries.retain(|entry| !nodes.contains(&*entry.name));
+        round.layers.retain(|need| !nodes.contains(&need.layer.node));
     }
 
     /// Waiting for a lock is of no use if the other run makes the plan stale. So with `--lock-timeout`, the untouched nodes get

@@ -1,15 +1,18 @@
 //! Plans every node of a round that can be planned now, in the order that the schedule gives.
 
 use super::fact_reader::FactReader;
+use super::order_conflicts::{read_precedence, refuse_conflict};
 use super::{HostDriver, node_commands::list_problems};
-use crate::catalogue::{self, BrokenNode, Catalogue, FactSource, NodeSelection, Workspace, fact_dependency};
+use crate::catalogue::{
+    self, BrokenNode, Catalogue, FactDependency, FactSource, NodeSelection, Workspace, fact_dependency,
+};
 use crate::plan::{ModuleFilter, ModuleSet};
 use crate::run::read::saved_nodes::{self, SavedConnections};
-use crate::run::rounds::{self, BlockedLayer, DeferredNode, LayerDependency, RoundSchedule};
+use crate::run::rounds::{self, BlockedLayer, DeferredNode, LayerDependency, RolePrecedence, RoundSchedule};
 use crate::run::{self, LayerSelection, PlannedRun, PreparedNode, TerraformLayerRunner};
 use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{Problem, Problems, Result, problem};
+use suil_base::core::{Problems, Result, problem};
 use suil_base::data::LookupQuery;
 
 /// The plan of one round.
@@ -21,6 +24,9 @@ pub struct PlannedRound {
     pub waiting: Vec<DeferredNode>,
     /// The dependencies of the layers that wait for a later round.
     pub layers: Vec<LayerDependency>,
+    pub precedence: RolePrecedence,
+    /// The dependencies on facts, including those for which no node waits.
+    pub facts: Vec<FactDependency>,
 }
 
 /// A round while it is planned.
@@ -122,25 +128,46 @@ impl<'a> RoundPlanner<'a> {
         Ok(prepared)
     }
 
-    /// Plans the prepared nodes, and then the deferred nodes and layers whose dependencies will not change. `announce`
-    /// gets these nodes before suil connects to them.
+    /// The selected nodes that are not in the catalogue yet, because they may have to wait.
+    pub fn list_waiting_nodes(&self) -> impl Iterator<Item = &str> {
+        self.schedule.waiting_nodes().iter().map(String::as_str)
+    }
+
+    /// Plans the prepared nodes, and then the deferred nodes and layers whose dependencies will not change.
     ///
     /// # Errors
-    /// As [`RoundPlanner::prepare`], the known-hosts file cannot be written, or the user pressed Ctrl-C.
-    pub fn plan(
-        mut self,
-        prepared: Vec<PreparedNode>,
-        announce: &dyn Fn(&Catalogue) -> Result<(), Problem>,
-    ) -> Result<PlannedRound> {
+    /// As [`RoundPlanner::prepare`], a node has to wait for one that comes after it, the known-hosts file cannot be
+    /// written, or the user pressed Ctrl-C.
+    pub fn plan(mut self, prepared: Vec<PreparedNode>) -> Result<PlannedRound> {
+        if !self.schedule.waiting_nodes().is_empty() {
+            self.schedule.set_precedence(read_precedence(&self.driver.context.workspace, &self.facts.selected)?);
+        }
+
         let mut planned_run = PlannedRun::default();
         self.plan_nodes(&mut planned_run, prepared)?;
-        if let Err(problems) = self.plan_deferred(&mut planned_run, announce) {
+        if let Err(problems) = self.plan_deferred(&mut planned_run).and_then(|()| self.check_order(&planned_run)) {
             self.driver.abandon_plan(planned_run);
             return Err(problems);
         }
         let (waiting, layers) =
             (self.schedule.list_deferred_nodes(&planned_run), self.schedule.layer_dependencies().to_vec());
-        Ok(PlannedRound { catalogue: self.catalogue, planned_run, connections: self.connections, waiting, layers })
+        let deferred = waiting.iter().map(|deferred| deferred.node.clone()).collect();
+
+        let RoundPlanner { driver, catalogue, connections, schedule, .. } = self;
+        let (precedence, facts) = schedule.into_order();
+        let mut round = PlannedRound { catalogue, planned_run, connections, waiting, layers, precedence, facts };
+        driver.drop_plans(&mut round, &deferred);
+        Ok(round)
+    }
+
+    fn check_order(&self, planned_run: &PlannedRun) -> Result<()> {
+        if self.driver.cancellation.is_requested() {
+            return Ok(());
+        }
+
+        let (workspace, conflicts) = (&self.driver.context.workspace, self.schedule.list_conflicts(planned_run));
+        let problems: Problems = conflicts.iter().filter_map(|conflict| refuse_conflict(workspace, conflict)).collect();
+        if problems.is_empty() { Ok(()) } else { Err(problems) }
     }
 
     /// Connects to every node, and adds its plan to the run. Unknown hosts are listed together, with one question.
@@ -162,11 +189,7 @@ impl<'a> RoundPlanner<'a> {
         Ok(())
     }
 
-    fn plan_deferred(
-        &mut self,
-        planned_run: &mut PlannedRun,
-        announce: &dyn Fn(&Catalogue) -> Result<(), Problem>,
-    ) -> Result<()> {
+    fn plan_deferred(&mut self, planned_run: &mut PlannedRun) -> Result<()> {
         let (driver, context) = (self.driver, &*self.driver.context);
         while !driver.cancellation.is_requested() {
             context.publish_planned_facts(planned_run);
@@ -183,7 +206,6 @@ impl<'a> RoundPlanner<'a> {
                     return Err(list_problems(&self.broken));
                 }
                 self.connections.extend(saved_nodes::describe_connections(&prepared, driver.mask()));
-                announce(&more)?;
                 self.plan_nodes(planned_run, prepared)?;
                 self.catalogue.join(more);
                 context.publish_planned_facts(planned_run);

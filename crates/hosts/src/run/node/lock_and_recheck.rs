@@ -7,13 +7,16 @@ use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::review::{Decision, evidence::PlanEvidence};
 use crate::plan::undo::JournalRun;
 use crate::plan::{
-    CHANGED_SINCE_PLAN, NodePlan, Operation, crashing_units, node_memory::NodeHold, saved_plan::changed_inputs,
+    CHANGED_SINCE_PLAN, NodePlan, Operation, crashing_units,
+    node_memory::{NodeHold, NodeMemory},
+    saved_plan::{changed_inputs, find_finished_operations},
     secret_content,
 };
 use crate::run::read::planned_node::{PlannedNode, PlannedUndo};
 use crate::run::read::saved_nodes::describe_reading;
 use crate::run::read::{fact_requests, remote_revisions};
 use crate::run::{HostRunEvent, HostRunner, RunMode, layer_runner};
+use std::collections::BTreeSet;
 use std::time::Duration;
 use suil_base::core::{Advice, Problem, Problems, clock, problem::ProblemKind};
 
@@ -22,13 +25,15 @@ const FRESH: Duration = Duration::from_secs(10);
 
 /// Locks a node. Its facts are read again if they may be out of date: the run `waited` (for an answer, an earlier
 /// batch, or a place within `--parallel`), another run changed the node, its session was lost and renewed, or they
-/// are older than `FRESH`. The plan is not replaced: the new facts must give the same plan.
+/// are older than `FRESH`. The plan is not replaced: the new facts must give the same plan, or a part of it.
+///
+/// Returns the ids of the operations that the node no longer needs.
 pub(super) async fn lock_and_recheck(
     runner: &HostRunner,
     plan: &NodePlan,
     planned_node: &mut PlannedNode,
     waited: bool,
-) -> Result<(), Problem> {
+) -> Result<BTreeSet<usize>, Problem> {
     let report_phase = |phase| runner.observer.event(&HostRunEvent::Phase { node: &plan.node, phase });
 
     let may_have_changed = match lock_for_plan(runner, plan, &mut planned_node.session).await {
@@ -42,18 +47,18 @@ pub(super) async fn lock_and_recheck(
     };
 
     if !may_have_changed {
-        return Ok(());
+        return Ok(BTreeSet::new());
     }
 
     // The steps of a command do not depend on facts.
     if runner.options.mode == RunMode::Command {
         let hold = if plan.respects_holds { lock::read_hold(&mut planned_node.session).await? } else { None };
-        return refuse_new_hold(plan, hold);
+        return refuse_new_hold(plan, hold).map(|()| BTreeSet::new());
     }
 
     report_phase("reading facts again");
     if runner.options.mode == RunMode::Undo {
-        recheck_undo(plan, planned_node).await
+        recheck_undo(plan, planned_node).await.map(|()| BTreeSet::new())
     } else {
         recheck_plan(runner, plan, planned_node).await
     }
@@ -96,7 +101,11 @@ async fn recheck_undo(plan: &NodePlan, planned_node: &mut PlannedNode) -> Result
 }
 
 /// Reads the whole node again.
-async fn recheck_plan(runner: &HostRunner, plan: &NodePlan, planned_node: &mut PlannedNode) -> Result<(), Problem> {
+async fn recheck_plan(
+    runner: &HostRunner,
+    plan: &NodePlan,
+    planned_node: &mut PlannedNode,
+) -> Result<BTreeSet<usize>, Problem> {
     let (options, mask) = (&runner.options, runner.context.vault.mask());
 
     // As in a saved plan, which covers contents that no diff shows.
@@ -124,17 +133,20 @@ async fn recheck_plan(runner: &HostRunner, plan: &NodePlan, planned_node: &mut P
     secret_content::cover_found(&planned_node.facts);
     now.cover_digests(mask);
 
-    // The same plan would have the same evidence, and another plan is refused below.
+    // The evidence of the plan covers each part of it, and another plan is refused below.
     let refusals = planned_node.review(&now, &PlanEvidence::default(), options).list_refusals(Decision::Refuse);
     if !now.problems.is_empty() || !refusals.is_empty() {
         let found = now.problems.iter().chain(&refusals).map(|problem| problem.what.clone()).collect();
         return Err(explain_changed_node(&plan.node, found));
     }
     let is = describe_reading(planned_node, &now, options);
-    match changed_inputs::list_changes_on_node(&was, &is) {
-        moved if moved.is_empty() => Ok(()),
-        moved => Err(explain_changed_node(&plan.node, moved)),
-    }
+    let last_run = NodeMemory::read(&planned_node.facts).list_runs().next().map(|run| run.key.clone());
+    let by_other_run = last_run != planned_node.evidence.last_run;
+
+    // The operations of a module whose collector has failed are missing, but not done.
+    let finished = find_finished_operations(&plan.operations, (&was.operations, &is.operations), by_other_run);
+    let finished = finished.filter(|_| !now.has_unknown_facts || was.operations.len() == is.operations.len());
+    finished.ok_or_else(|| explain_changed_node(&plan.node, changed_inputs::list_changes_on_node(&was, &is)))
 }
 
 fn refuse_new_hold(plan: &NodePlan, hold: Option<NodeHold>) -> Result<(), Problem> {

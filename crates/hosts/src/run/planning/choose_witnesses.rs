@@ -3,7 +3,7 @@
 use super::planned_run::PlannedRun;
 use super::read_node::read_node;
 use crate::catalogue::{Catalogue, ChosenWitness, NodeDependents, NodeEntry, NodeSelection};
-use crate::plan::{Operation, find_health_settings};
+use crate::plan::{Operation, Plan, find_health_settings};
 use crate::run::{HostRunContext, HostRunOptions, HostRunner, prepare_usable_nodes};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::Result;
@@ -12,24 +12,27 @@ use suil_base::core::Result;
 const MOST_IN_BATCH: usize = 18;
 
 impl PlannedRun {
-    /// Sets the witnesses in the plans. The nodes of a batch share them if they have the same roles and groups.
-    pub fn choose_witnesses(
-        &mut self,
-        context: &HostRunContext,
-        options: &HostRunOptions,
-        excluded: &BTreeSet<String>,
-    ) -> Result<()> {
-        let plans = self.plan.nodes.iter().filter(|plan| plan.hold.is_none());
-        let plans = plans.filter(|plan| plan.changes_machine() || plan.unproven_run.is_some());
-        let changing: BTreeSet<&str> = plans.map(|plan| plan.node.as_str()).collect();
-        if changing.is_empty() || context.workspace.node_names().nth(1).is_none() {
-            return Ok(());
+    /// Indexes all nodes of the workspace. Returns `None` if no machine changes, or if there is no other node.
+    pub fn index_dependents(&self, context: &HostRunContext) -> Result<Option<NodeDependents>> {
+        if list_changing_machines(&self.plan).is_empty() || context.workspace.node_names().nth(1).is_none() {
+            return Ok(None);
         }
 
         // Stored facts are enough here, and the run must not take the lookups of other nodes for its own.
         let workspace = context.workspace.with_unread_facts()?;
         let (catalogue, _) = Catalogue::build_valid(&workspace, &NodeSelection::default())?;
-        let dependents = NodeDependents::new(&workspace, catalogue.entries);
+        Ok(Some(NodeDependents::new(&workspace, catalogue.entries)))
+    }
+
+    /// Sets the witnesses in the plans. The nodes of a batch share them if they have the same roles and groups.
+    pub fn choose_witnesses(
+        &mut self,
+        context: &HostRunContext,
+        options: &HostRunOptions,
+        dependents: &NodeDependents,
+        excluded: &BTreeSet<String>,
+    ) {
+        let changing = list_changing_machines(&self.plan);
         let is_eligible =
             |entry: &NodeEntry| !excluded.contains(&*entry.name) && self.may_be_witness(entry, context, options);
 
@@ -65,10 +68,9 @@ impl PlannedRun {
         for plan in &mut self.plan.nodes {
             plan.witnesses = chosen.remove(&plan.node).unwrap_or_default();
         }
-        Ok(())
     }
 
-    fn may_be_witness(&self, entry: &NodeEntry, context: &HostRunContext, options: &HostRunOptions) -> bool {
+    pub(super) fn may_be_witness(&self, entry: &NodeEntry, context: &HostRunContext, options: &HostRunOptions) -> bool {
         let can_be_read = match self.find_node(&entry.name) {
             // The user of the data may not exist yet.
             Some(_) if options.login_user.is_some() => false,
@@ -79,6 +81,11 @@ impl PlannedRun {
 
         can_be_read && !runs_terraform && entry.may_be_witness()
     }
+}
+
+pub(super) fn list_changing_machines(plan: &Plan) -> BTreeSet<&str> {
+    let plans = plan.nodes.iter().filter(|plan| plan.hold.is_none());
+    plans.filter(|plan| plan.changes_machine() || plan.unproven_run.is_some()).map(|plan| plan.node.as_str()).collect()
 }
 
 /// Needs no key, since a plan should not decrypt the secrets of a node that is not selected.

@@ -10,4 +10,5 @@ mod read_node;
 mod review_run;
 pub mod second_plan;
 pub mod unreachable_nodes;
+mod unselected_readers;
 pub mod waiting_node;

@@ -2,7 +2,8 @@
 
 use crate::catalogue::{ModuleFacts, NodeEntry};
 use crate::node::NodeTarget;
-use crate::plan::{NodePlan, Vault, desired_state::DesiredSnapshot, saved_plan::SavedNode};
+use crate::plan::node_memory::NodeMemory;
+use crate::plan::{FactForecast, NodePlan, Vault, desired_state::DesiredSnapshot, saved_plan::SavedNode};
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::saved_nodes;
 use crate::run::{HostRunner, NodeRecord, layer_runner};
@@ -17,6 +18,10 @@ pub struct NodeSummary {
     pub target: NodeTarget,
     /// The identity of a remote machine.
     pub machine: Option<String>,
+    /// True if the node remembers an apply that was not undone.
+    pub was_applied: bool,
+    /// True if the data may have a slip, so that the plan prunes nothing.
+    pub has_unsure_data: bool,
     pub record: NodeRecord,
     /// The description for a saved plan, if the run writes or applies one.
     pub saved: Option<SavedNode>,
@@ -24,6 +29,7 @@ pub struct NodeSummary {
     pub facts: Option<PlainValue>,
     /// The facts that others wait for, by module.
     pub awaited: Vec<(String, Result<ModuleFacts, Problem>)>,
+    pub forecast: FactForecast,
     /// The desired state, if the run may outdate it.
     pub snapshot: Option<DesiredSnapshot>,
 }
@@ -53,6 +59,8 @@ impl NodeSummary {
             entry: entry.clone(),
             target: session.target().clone(),
             machine: session.machine().filter(|_| session.is_remote()).map(str::to_owned),
+            was_applied: NodeMemory::read(facts).list_lasting_runs().next().is_some(),
+            has_unsure_data: planned.evidence.has_unsure_data,
             record: NodeRecord {
                 node: node.clone(),
                 entry: values.add(&describe_node(entry, &context.vault)),
@@ -63,6 +71,7 @@ impl NodeSummary {
             }),
             facts: options.only_reads_facts.then(list_facts),
             awaited: awaited.map(|part| (part.name.clone(), part.to_module_facts(node, facts, collected))).collect(),
+            forecast: desired.forecast_facts(plan, facts),
             snapshot: (may_change && options.mode == crate::run::RunMode::Apply).then(|| desired.take_snapshot()),
         }
     }

@@ -4,7 +4,7 @@ use super::node_summary::NodeSummary;
 use super::waiting_node::WaitingNode;
 use crate::catalogue::{BrokenNode, ModuleFacts};
 use crate::plan::saved_plan::SavedNode;
-use crate::plan::{NodePlan, Plan};
+use crate::plan::{FactOutlook, NodePlan, Plan};
 use crate::run::read::prepare::PreparedNode;
 use crate::run::read::unplanned_node::UnplannedNode;
 use crate::run::rounds::PlanResults;
@@ -115,6 +115,13 @@ impl PlanResults for PlannedRun {
                 field,
             ),
             _ => true,
+        }
+    }
+
+    fn predict_fact(&self, node: &str, field: &str) -> FactOutlook {
+        match self.find_node(node) {
+            Some((Ok(planned_node), _)) => planned_node.summary.forecast.predict(field),
+            _ => FactOutlook::Stays,
         }
     }
 

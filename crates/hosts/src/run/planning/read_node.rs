@@ -3,6 +3,7 @@
 use crate::catalogue::NodeSystem;
 use crate::node::{NodeFacts, NodeFailure, NodeFailureReason, NodeSession};
 use crate::plan::leftovers::PRUNE_MODULE;
+use crate::plan::node_memory::NodeMemory;
 use crate::plan::review::{Decision, PlanReview, check_machine, evidence::NodeEvidence};
 use crate::run::history::machine_names::add_earlier_names;
 use crate::run::observer::HostRunEvent;
@@ -106,6 +107,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
         .chain([(PRUNE_MODULE.to_owned(), Default::default())])
         .collect_map();
     let bystanders = Vec::new();
+    let last_run = NodeMemory::read(&facts).list_runs().next().map(|run| run.key.clone());
     Ok(PlannedNode {
         node,
         session,
@@ -114,7 +116,7 @@ async fn read_facts(runner: &HostRunner, prepared: PreparedNode) -> Result<Plann
         collected,
         recorded,
         entry,
-        evidence: NodeEvidence { has_unsure_data, ..evidence },
+        evidence: NodeEvidence { has_unsure_data, last_run, ..evidence },
         bystanders,
         probe,
         read_at,

@@ -109,11 +109,29 @@ impl LayerDependencyKind {
 #[derive(Clone, Debug)]
 pub struct DeferredNode {
     pub node: String,
-    /// The facts that it waits for, with their nodes. Without any, it waits for an earlier environment.
-    pub needs: Vec<FactDependency>,
+    pub reason: DeferralReason,
+}
+
+#[derive(Clone, Debug)]
+pub enum DeferralReason {
+    /// The facts that it waits for, with their nodes.
+    Facts(Vec<FactDependency>),
+    /// Its role comes after that of this deferred node.
+    After(String),
+    Environment,
+    /// The saved plan that is being applied lacks it, for this reason.
+    SavedPlan(String),
 }
 
 impl DeferredNode {
+    pub fn new(node: String, reason: DeferralReason) -> DeferredNode {
+        DeferredNode { node, reason }
+    }
+
+    pub fn needs(&self) -> &[FactDependency] {
+        if let DeferralReason::Facts(needs) = &self.reason { needs } else { &[] }
+    }
+
     /// `{node, for: [{node, field}]}`.
     pub fn to_plain_value(&self) -> PlainValue {
         let need = |need: &FactDependency| {
@@ -122,25 +140,51 @@ impl DeferredNode {
                 ("field", PlainValue::from(&need.field)),
             ])
         };
-        PlainValue::from_iter([("node", PlainValue::from(&self.node)), ("for", self.needs.iter().map(need).collect())])
+        PlainValue::from_iter([
+            ("node", PlainValue::from(&self.node)),
+            ("for", self.needs().iter().map(need).collect()),
+        ])
     }
 
     /// Why it cannot be planned, in one line.
     pub fn why(&self) -> String {
         const NAMED: usize = 5;
-        if self.needs.is_empty() {
-            return "its environment comes after one that needs another round".to_owned();
-        }
+        let needs = match &self.reason {
+            DeferralReason::Facts(needs) => needs,
+            DeferralReason::After(earlier) => return format!("it comes after `{earlier}`, which needs another round"),
+            DeferralReason::Environment => {
+                return "its environment comes after one that needs another round".to_owned();
+            }
+            DeferralReason::SavedPlan(why) => return format!("the saved plan leaves it out, because {why}"),
+        };
 
-        let named = self.needs.iter().take(NAMED).map(|need| format!("`{}` of `{}`", need.field, need.provider));
-        let more = self.needs.len().checked_sub(NAMED).filter(|more| *more > 0).map(|more| format!("and {more} more"));
+        let named = needs.iter().take(NAMED).map(|need| format!("`{}` of `{}`", need.field, need.provider));
+        let more = needs.len().checked_sub(NAMED).filter(|more| *more > 0).map(|more| format!("and {more} more"));
         let needs: Vec<String> = named.chain(more).collect();
         format!("its data reads {}, which must be applied first", needs.join(", "))
     }
 
+    pub fn to_waiting_outcome(&self) -> (String, NodeOutcome) {
+        (self.node.clone(), NodeOutcome::Waiting { why: self.why() })
+    }
+
+    /// The result of the node if it comes after one with this `failure`.
+    pub(super) fn to_skipped_outcome(&self, failure: &str) -> NodeOutcome {
+        let problem =
+            Problem::new(format!("node `{}` was not started: it comes after a role in which {failure}", self.node));
+        NodeOutcome::NotReached { problems: vec![problem.advise(Advice::for_unfinished_nodes().fix_and_continue())] }
+    }
+
     /// The result of the node if a dependency is `gone`, or if the run was `halted` and starts nothing more.
     pub(super) fn blocked_outcome(&self, gone: impl Fn(&FactDependency) -> bool, halted: bool) -> Option<NodeOutcome> {
-        let need = self.needs.iter().find(|need| halted || gone(need))?;
+        if let DeferralReason::SavedPlan(why) = &self.reason {
+            let problem = Problem::new(format!("node `{}` was not applied: the saved plan leaves it out", self.node))
+                .note(format!("it was waiting when the plan was made: {why}"))
+                .help("save and apply another plan, or run `suil apply --failed`");
+            return Some(NodeOutcome::NotReached { problems: vec![problem] });
+        }
+
+        let need = self.needs().iter().find(|need| halted || gone(need))?;
         let problem = Problem::new(format!("node `{}` was not started: it waits for `{}`", self.node, need.provider))
             .at(need.place)
             .note(format!("its data reads `{}`", need.field))

@@ -1,6 +1,6 @@
 //! The results of the rounds so far, and the nodes of the next round.
 
-use super::{BlockedLayer, DeferredNode, LayerDependency, NodeLayerId};
+use super::{BlockedLayer, DeferredNode, LayerDependency, NodeLayerId, RolePrecedence};
 use crate::catalogue::FactDependency;
 use crate::run::NodeOutcome;
 use std::collections::{BTreeMap, BTreeSet};
@@ -24,6 +24,9 @@ pub struct FinishedRounds {
 pub struct AppliedRound {
     pub outcomes: Vec<(String, NodeOutcome)>,
     pub waiting: Vec<DeferredNode>,
+    pub precedence: RolePrecedence,
+    /// The dependencies on facts, including those for which no node has waited.
+    pub facts: Vec<FactDependency>,
     /// The dependencies of the layers that wait for other nodes.
     pub layers: Vec<LayerDependency>,
     /// All layers that were missing in the plans of the nodes on which the round has applied layers.
@@ -72,7 +75,7 @@ impl FinishedRounds {
         // If nothing was applied, another round would have the same result: for example, without Terraform, outputs of
         // layers never exist.
         let is_stuck = round.is_halted || !round.has_operations;
-        let waiting = self.block_dependents(round.waiting, &round.layers, &mut outcomes, |node| {
+        let waiting = self.block_dependents(round.waiting, &round.layers, &round.precedence, &mut outcomes, |node| {
             is_stuck || round.halted_nodes.contains(node)
         });
         let goes_on = |node: &String| !round.is_halted && !round.halted_nodes.contains(node);
@@ -100,6 +103,10 @@ impl FinishedRounds {
                 false => drop(nodes.insert(node)),
             }
         }
+        add_readers(&mut nodes, &round.facts, |node| {
+            goes_on(node) && outcomes.get(node).is_some_and(|end| !end.is_failure())
+        });
+
         for BlockedLayer { layer, problem, .. } in self.blocked.iter().filter(|one| !nodes.contains(&one.layer.node)) {
             add_problem(&mut outcomes, &layer.node, problem.clone());
         }
@@ -111,16 +118,23 @@ impl FinishedRounds {
         &mut self,
         mut waiting: Vec<DeferredNode>,
         layers: &[LayerDependency],
+        precedence: &RolePrecedence,
         outcomes: &mut BTreeMap<String, NodeOutcome>,
         is_stuck: impl Fn(&str) -> bool,
     ) -> Vec<DeferredNode> {
         loop {
             let counts = (waiting.len(), self.blocked.len());
+            let failed = precedence.choose_examples(|node| describe_failure(outcomes, node).is_some());
             waiting.retain(|one| {
                 let is_lost = |need: &FactDependency| {
                     has_failed(outcomes, &need.provider) || self.blocked.iter().any(|layer| layer.has_output(need))
                 };
-                let Some(outcome) = one.blocked_outcome(is_lost, is_stuck(&one.node)) else { return true };
+                let earlier_failure =
+                    precedence.find_earlier_node(&one.node, &failed).and_then(|node| describe_failure(outcomes, node));
+                let outcome = one.blocked_outcome(is_lost, is_stuck(&one.node));
+                let Some(outcome) = outcome.or_else(|| Some(one.to_skipped_outcome(&earlier_failure?))) else {
+                    return true;
+                };
                 outcomes.insert(one.node.clone(), outcome);
                 false
             });
@@ -144,6 +158,22 @@ impl FinishedRounds {
 
 fn has_failed(outcomes: &BTreeMap<String, NodeOutcome>, node: &str) -> bool {
     outcomes.get(node).is_some_and(NodeOutcome::is_failure)
+}
+
+fn describe_failure(outcomes: &BTreeMap<String, NodeOutcome>, node: &str) -> Option<String> {
+    outcomes.get(node)?.describe_failure(node)
+}
+
+/// The next plan of a node may change a fact after all, so its readers are planned again with it.
+fn add_readers(nodes: &mut BTreeSet<String>, facts: &[FactDependency], may_join: impl Fn(&String) -> bool) {
+    loop {
+        let open = facts.iter().filter(|need| nodes.contains(&need.provider) && !nodes.contains(&need.reader));
+        let readers: BTreeSet<String> = open.map(|need| &need.reader).filter(|node| may_join(node)).cloned().collect();
+        if readers.is_empty() {
+            return;
+        }
+        nodes.extend(readers);
+    }
 }
 
 fn add_problem(outcomes: &mut BTreeMap<String, NodeOutcome>, node: &str, problem: Problem) {

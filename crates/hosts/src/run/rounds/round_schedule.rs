@@ -1,7 +1,11 @@
 //! The nodes and layers of one round that are not planned yet.
 
-use super::{BlockedLayer, DeferredNode, LayerDeferral, LayerDependency, LayerDependencyKind, NodeLayerId};
+use super::{
+    BlockedLayer, DeferralReason, DeferredNode, LayerDeferral, LayerDependency, LayerDependencyKind, NodeLayerId,
+    OrderConflict, RolePrecedence,
+};
 use crate::catalogue::{FactDependency, join_names};
+use crate::plan::FactOutlook;
 use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::OrderBy;
 
@@ -9,6 +13,8 @@ use suil_base::core::OrderBy;
 pub trait PlanResults {
     /// True if the fact is about to change, or if its node has no plan.
     fn is_fact_pending(&self, node: &str, field: &str) -> bool;
+    /// What the plan of the node does to a fact that is no output. A node that failed changes nothing.
+    fn predict_fact(&self, node: &str, field: &str) -> FactOutlook;
     fn has_operations(&self, node: &str) -> bool;
     /// True if the round has tried to plan the node, and could not.
     fn has_failed(&self, node: &str) -> bool;
@@ -22,6 +28,9 @@ pub struct RoundSchedule {
     /// The dependencies of nodes on other facts.
     facts: Vec<FactDependency>,
     waiting: BTreeSet<String>,
+    precedence: RolePrecedence,
+    /// The readers and providers for which `after` decides the order, unless a fact is known to change.
+    overruled: BTreeSet<(String, String)>,
     layers: Vec<LayerDependency>,
     deferrals: BTreeMap<NodeLayerId, LayerDeferral>,
 }
@@ -52,6 +61,15 @@ impl RoundSchedule {
     pub fn defer_readers(&mut self, facts: Vec<FactDependency>) {
         self.waiting.extend(facts.iter().map(|need| need.reader.clone()));
         self.facts = facts;
+    }
+
+    pub fn set_precedence(&mut self, precedence: RolePrecedence) {
+        self.precedence = precedence;
+    }
+
+    /// The order of the roles, and the dependencies on facts. They decide what follows the round.
+    pub fn into_order(self) -> (RolePrecedence, Vec<FactDependency>) {
+        (self.precedence, self.facts)
     }
 
     pub fn waiting_nodes(&self) -> &BTreeSet<String> {
@@ -85,6 +103,25 @@ impl RoundSchedule {
 
     /// Removes and returns the nodes whose dependencies will not change any more.
     pub fn take_ready_nodes(&mut self, plans: &dyn PlanResults) -> BTreeSet<String> {
+        let ready = self.take_nodes_without_needs(plans);
+        if !ready.is_empty() {
+            return ready;
+        }
+
+        // A mere precaution gives way to `after`. If the fact changes after all, its reader gets a second plan.
+        let needs = self.list_conflicts(plans).into_iter().flat_map(|conflict| conflict.needs);
+        let pairs = Vec::from_iter(needs.map(|need| (need.reader.clone(), need.provider.clone())));
+        self.overruled.extend(pairs);
+        self.take_nodes_without_needs(plans)
+    }
+
+    /// The dependencies that contradict `after`.
+    pub fn list_conflicts(&self, plans: &dyn PlanResults) -> Vec<OrderConflict<'_>> {
+        let may_change = |node: &str| self.waiting.contains(node) || plans.has_operations(node);
+        self.precedence.list_conflicts(&self.list_pending(plans), may_change)
+    }
+
+    fn take_nodes_without_needs(&mut self, plans: &dyn PlanResults) -> BTreeSet<String> {
         let waiting: BTreeSet<String> = self.list_pending(plans).into_iter().map(|need| need.reader.clone()).collect();
         let ready = self.waiting.difference(&waiting).cloned().collect();
         self.waiting = waiting;
@@ -112,7 +149,7 @@ impl RoundSchedule {
         rest.into_iter().map(|layer| layer.node).collect()
     }
 
-    /// The nodes that wait for a later round, by name.
+    /// The nodes that wait for a later round, by name. Those that wait because of `after` have a plan, which must be dropped.
     pub fn list_deferred_nodes(&self, plans: &dyn PlanResults) -> Vec<DeferredNode> {
         let pending = self.list_pending(plans);
         let to_node = |needs: &[&FactDependency]| {
@@ -120,23 +157,37 @@ impl RoundSchedule {
             needs.dedup_by(|next, kept| {
                 (&next.provider, &next.field) == (&kept.provider, &kept.field) && !next.is_for_connection()
             });
-            Some(DeferredNode { node: needs.first()?.reader.clone(), needs })
+            let node = needs.first()?.reader.clone();
+            Some(DeferredNode::new(node, DeferralReason::Facts(needs)))
         };
-        pending.chunk_by(|a, b| a.reader == b.reader).filter_map(to_node).collect()
+        let mut deferred = Vec::from_iter(pending.chunk_by(|a, b| a.reader == b.reader).filter_map(to_node));
+
+        let followers = self.precedence.list_followers(&self.waiting, |node| plans.has_operations(node));
+        deferred.extend(
+            followers.into_iter().map(|(node, earlier)| DeferredNode::new(node, DeferralReason::After(earlier))),
+        );
+        deferred.order_by(|a, b| a.node.cmp(&b.node));
+        deferred
     }
 
     /// The open dependencies, by the name of the waiting node.
     fn list_pending(&self, plans: &dyn PlanResults) -> Vec<&FactDependency> {
         let outputs = self.outputs.iter().filter(|need| plans.is_fact_pending(&need.provider, &need.field));
-        // An operation of any module may change a fact. A node that failed has none, so its stored facts are used.
-        let facts = self
-            .facts
-            .iter()
-            .filter(|need| self.waiting.contains(&need.provider) || plans.has_operations(&need.provider));
+        let facts = self.facts.iter().filter(|need| self.waiting.contains(&need.reader) && self.must_wait(need, plans));
         let mut all: Vec<&FactDependency> =
             outputs.chain(facts).filter(|need| self.waiting.contains(&need.reader)).collect();
         all.order_by_key(|need| &need.reader);
         all
+    }
+
+    fn must_wait(&self, need: &FactDependency, plans: &dyn PlanResults) -> bool {
+        let has_plan = !self.waiting.contains(&need.provider);
+        let outlook = if has_plan { plans.predict_fact(&need.provider, &need.field) } else { FactOutlook::MayChange };
+        match outlook {
+            FactOutlook::Stays => false,
+            FactOutlook::MayChange => !self.overruled.contains(&(need.reader.clone(), need.provider.clone())),
+            FactOutlook::Changes => true,
+        }
     }
 
     fn list_open_layers(&self) -> Vec<NodeLayerId> {

@@ -1,5 +1,6 @@
 use super::*;
-use crate::catalogue::FactDependency;
+use crate::catalogue::{FactDependency, NodeRoles, RoleOrder};
+use crate::plan::FactOutlook;
 use crate::run::NodeOutcome;
 use std::collections::BTreeSet;
 use suil_base::core::{FileId, Place, Problem};
@@ -9,7 +10,8 @@ use suil_base::core::{FileId, Place, Problem};
 /// `a>b` means that the data of `a` reads a fact of `b`, `a>b/x` that it reads an output of the layer `x` of `b`, and
 /// `a/y>b/x` that a layer needs another one. After the name of a node, `=` means that it has nothing to do, `+` that it
 /// changes, `!` that its changes fail, `?` that it is unreachable, `#` that its changes halt the run, `1` that they
-/// change its own facts, and `*` that they do so every time.
+/// change its own facts, and `*` that they do so every time. With `-` its changes leave the facts that others read alone,
+/// and with `~` they may change them. `a:b` means that the role of `a` comes after the role of `b`.
 const CASES: &[(&str, &str, &str, &str)] = &[
     ("", "a+ b= c!", "a b c", "a: done, b: nothing to do, c: failed"),
     ("a>b", "a+ b=", "a b", "a: done, b: nothing to do"),
@@ -30,10 +32,25 @@ const CASES: &[(&str, &str, &str, &str)] = &[
     ("", "a1 b+", "a b | a", "a: done, b: done"),
     ("", "a*", "a | a | a | a", "a: failed"),
     ("", "a1 b#", "a b", "a: done, b: failed"),
+    ("a>b", "a+ b-", "a b", "a: done, b: done"),
+    ("a>b", "a+ b~", "b | a", "a: done, b: done"),
+    ("a>b a:b", "a+ b+", "b | a", "a: done, b: done"),
+    ("a>b b:a", "a+ b-", "a b", "a: done, b: done"),
+    ("a>b b:a", "a+ b~", "a b", "a: done, b: done"),
+    ("a>b b:a", "a+ b+", "refused", ""),
+    ("a>b/x b:a", "a+ b+", "refused", ""),
+    ("a>b b>c c:a", "a+ b+ c+", "a c | b | a", "a: done, b: done, c: done"),
+    ("a>b c>d b:c d:a", "a+ b+ c+ d+", "refused", ""),
+    ("a>b c:a d:c", "a+ b+ c+ d+", "b | a c d", "a: done, b: done, c: done, d: done"),
+    ("a>b c:a", "a+ b+ c=", "b c | a", "a: done, b: done, c: nothing to do"),
+    ("a>b c:a", "a+ b! c+", "b", "a: not reached, b: failed, c: not reached"),
+    ("a>b a:c", "a+ b+ c!", "b c", "a: not reached, b: done, c: failed"),
+    ("a>b c:a d>c", "a+ b+ c- d+", "b d | a c d", "a: done, b: done, c: done, d: done"),
 ];
 
 struct TableRun<'a> {
     dependencies: Vec<(&'a str, &'a str)>,
+    order: Vec<(&'a str, &'a str)>,
     nodes: Vec<(&'a str, &'a str)>,
     /// The nodes that the round has planned, and the nodes that earlier rounds have applied.
     planned: BTreeSet<String>,
@@ -45,8 +62,16 @@ impl PlanResults for TableRun<'_> {
         !self.planned.contains(node) || self.has_failed(node) || self.has_operations(node)
     }
 
+    fn predict_fact(&self, node: &str, _: &str) -> FactOutlook {
+        match () {
+            () if !self.has_operations(node) || self.is(node, "-") => FactOutlook::Stays,
+            () if self.is(node, "~") => FactOutlook::MayChange,
+            () => FactOutlook::Changes,
+        }
+    }
+
     fn has_operations(&self, node: &str) -> bool {
-        let changes = self.is(node, "*") || (self.is(node, "+!#1") && !self.applied.contains(node));
+        let changes = self.is(node, "*") || (self.is(node, "+-~!#1") && !self.applied.contains(node));
         self.planned.contains(node) && changes
     }
 
@@ -59,6 +84,7 @@ impl<'a> TableRun<'a> {
     fn new(dependencies: &'a str, nodes: &'a str) -> TableRun<'a> {
         TableRun {
             dependencies: dependencies.split(' ').filter_map(|one| one.split_once('>')).collect(),
+            order: dependencies.split(' ').filter_map(|one| one.split_once(':')).collect(),
             nodes: nodes.split(' ').map(|one| one.split_at(1)).collect(),
             planned: BTreeSet::new(),
             applied: BTreeSet::new(),
@@ -94,10 +120,16 @@ impl<'a> TableRun<'a> {
         }
         let mut schedule = RoundSchedule::new(outputs, layers, blocked);
         schedule.defer_readers(facts);
+
+        let order: RoleOrder =
+            self.order.iter().map(|(later, earlier)| (later.to_string(), [earlier.to_string()].into())).collect();
+        let nodes = selected.iter().map(|node| (node.clone(), None, NodeRoles::from_iter([node.as_str()])));
+        schedule.set_precedence(RolePrecedence::new(nodes, &order));
         schedule
     }
 
-    fn apply_round(&mut self, selected: &[String], blocked: &[BlockedLayer]) -> AppliedRound {
+    /// Returns `None` if the round is refused.
+    fn apply_round(&mut self, selected: &[String], blocked: &[BlockedLayer]) -> Option<AppliedRound> {
         let mut schedule = self.build_schedule(selected, blocked);
         self.planned = selected.iter().filter(|node| !schedule.waiting_nodes().contains(*node)).cloned().collect();
         loop {
@@ -108,6 +140,13 @@ impl<'a> TableRun<'a> {
             }
         }
         schedule.defer_other_layers(self);
+        if !schedule.list_conflicts(self).is_empty() {
+            return None;
+        }
+
+        let (waiting, layers) = (schedule.list_deferred_nodes(self), schedule.layer_dependencies().to_vec());
+        self.planned.retain(|node| waiting.iter().all(|deferred| deferred.node != *node));
+        let (precedence, facts) = schedule.into_order();
         let find_outcome = |node: &str| match () {
             () if self.has_failed(node) => NodeOutcome::NotReached { problems: Vec::new() },
             () if !self.has_operations(node) => NodeOutcome::Nothing,
@@ -117,15 +156,17 @@ impl<'a> TableRun<'a> {
         let changed: Vec<String> = self.planned.iter().filter(|node| self.has_operations(node)).cloned().collect();
         let round = AppliedRound {
             outcomes: self.planned.iter().map(|node| (node.clone(), find_outcome(node))).collect(),
-            waiting: schedule.list_deferred_nodes(self),
-            layers: schedule.layer_dependencies().to_vec(),
+            waiting,
+            layers,
+            precedence,
+            facts,
             outdated: changed.iter().filter(|node| self.is(node, "1*")).cloned().collect(),
             has_operations: !changed.is_empty(),
             is_halted: changed.iter().any(|node| self.is(node, "#")),
             ..AppliedRound::default()
         };
         self.applied.extend(changed);
-        round
+        Some(round)
     }
 }
 
@@ -136,7 +177,10 @@ fn rounds_and_outcomes_follow_the_table() {
             (TableRun::new(dependencies, nodes), FinishedRounds::default(), Vec::new());
         let mut selected: Vec<String> = run.nodes.iter().map(|(name, _)| (*name).to_owned()).collect();
         while !selected.is_empty() && rounds.len() < 10 {
-            let round = run.apply_round(&selected, finished.blocked_layers());
+            let Some(round) = run.apply_round(&selected, finished.blocked_layers()) else {
+                rounds.push("refused".to_owned());
+                break;
+            };
             rounds.push(Vec::from_iter(run.planned.clone()).join(" "));
             let next = finished.find_next_round(round);
             finished.add_outcomes(next.outcomes);
@@ -151,7 +195,7 @@ fn rounds_and_outcomes_follow_the_table() {
 
 #[test]
 fn a_saved_plan_warns_instead_of_another_round() {
-    let round = TableRun::new("a/y>b/x", "a+ b1").apply_round(&["a".to_owned(), "b".to_owned()], &[]);
+    let round = TableRun::new("a/y>b/x", "a+ b1").apply_round(&["a".to_owned(), "b".to_owned()], &[]).expect("a round");
     let next = FinishedRounds::default().find_next_round(AppliedRound { is_last: true, ..round });
     let warnings: Vec<&str> = next.warnings.iter().map(|warning| warning.what.as_str()).collect();
     let expected = [
@@ -163,7 +207,7 @@ fn a_saved_plan_warns_instead_of_another_round() {
 
 #[test]
 fn a_layer_that_waited_within_its_node_gets_another_round() {
-    let round = TableRun::new("", "a+ b!").apply_round(&["a".to_owned(), "b".to_owned()], &[]);
+    let round = TableRun::new("", "a+ b!").apply_round(&["a".to_owned(), "b".to_owned()], &[]).expect("a round");
     let unplanned_layers = ["a", "b"].map(|node| NodeLayerId { node: node.to_owned(), name: "x".to_owned() }).into();
     assert_eq!(FinishedRounds::default().find_next_round(AppliedRound { unplanned_layers, ..round }).nodes, ["a"]);
 }

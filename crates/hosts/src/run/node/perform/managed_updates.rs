@@ -1,6 +1,6 @@
 //! Updates the node's list of managed resources with each operation.
 
-use crate::node::NodeFailureReason;
+use crate::node::{NodeFailure, NodeFailureReason};
 use crate::plan::node_memory::{ManagedList, ManagedOrigin, MemoryUpdate, NodeMemory, UnfinishedUndo, escape_word};
 use crate::plan::{
     Choice, Operation, OperationVerb, ReplacedFile, Resource, ResourceId, ScopeRules, removal, shared_content,
@@ -9,6 +9,7 @@ use crate::run::HostRunner;
 use crate::run::history::memory_writer::MemoryWriter;
 use crate::run::node::journal::journal_records::format_record;
 use crate::run::node::{NodeRun, ledger::OperationState, lock, verdict::has_failed};
+use crate::run::read::fact_requests::request_history;
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::HashSet;
 use std::sync::Arc;
@@ -17,13 +18,16 @@ use suil_base::core::{Mask, Problems, shell};
 /// The change of the list for `operation`. The first operation of a run also adds resources in the data that the list
 /// does not have yet.
 pub(crate) fn build_update(node_run: &NodeRun<'_>, operation: &Operation) -> MemoryUpdate {
-    let update = if operation.id == 1 { build_first_update(node_run) } else { Default::default() };
+    let is_first = (1..operation.id).all(|id| node_run.finished_meanwhile.contains(&id));
+    let update = if is_first { build_first_update(node_run) } else { Default::default() };
     build_own_update(node_run, operation, update)
 }
 
 fn build_first_update(node_run: &NodeRun<'_>) -> MemoryUpdate {
-    let created = node_run.plan.operations.iter().flat_map(|operation| &operation.created).collect();
-    let changed = node_run.plan.list_changed_resources();
+    let open =
+        || node_run.plan.operations.iter().filter(|operation| !node_run.finished_meanwhile.contains(&operation.id));
+    let created = open().flat_map(|operation| &operation.created).collect();
+    let changed = open().flat_map(|operation| &operation.resources).collect();
     build_missing_entries(node_run.planned_node, node_run.runner.context.vault.mask(), &created, &changed)
 }
 
@@ -208,7 +212,11 @@ pub(crate) async fn update_idle_node(node_run: &mut NodeRun<'_>, has_failed: boo
         // A run that is changing the node, or has changed it since it was read, knows better.
         Err(failure) if failure.reason == NodeFailureReason::Locked => return Problems::new(),
         Err(failure) => return vec![*failure.problem],
-        Ok(true) if !*was_rechecked => return Problems::new(),
+        Ok(true) if !*was_rechecked => match has_same_history(planned_node).await {
+            Ok(true) => {}
+            Ok(false) => return Problems::new(),
+            Err(failure) => return vec![*failure.problem],
+        },
         Ok(_) => {}
     }
     let title = "updating the list of what suil manages";
@@ -216,4 +224,11 @@ pub(crate) async fn update_idle_node(node_run: &mut NodeRun<'_>, has_failed: boo
         Ok(_) => Problems::new(),
         Err(failure) => vec![*failure.problem],
     }
+}
+
+/// The lock cannot tell another run from a mere login, such as the login of a witness.
+async fn has_same_history(planned_node: &mut PlannedNode) -> Result<bool, NodeFailure> {
+    let requests = request_history(&planned_node.node);
+    let now = planned_node.session.read_facts(&requests, &[]).await?.facts;
+    Ok(requests.iter().all(|request| now.get(request) == planned_node.facts.get(request)))
 }

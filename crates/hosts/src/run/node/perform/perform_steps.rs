@@ -94,10 +94,7 @@ impl<'a> NodeRun<'a> {
         self.open_journal().await;
         let sequence = StepSequence::build(self, progress);
         let Some(&(first, _)) = sequence.steps.first() else {
-            if let Some(operation) = progress.rest(self.plan).first() {
-                self.skip_operation(operation, "its triggers did not change");
-                progress.last = operation.id;
-            }
+            self.skip_needless_operations(progress);
             return Ok(());
         };
 
@@ -130,6 +127,22 @@ impl<'a> NodeRun<'a> {
             }
         }
         Ok(())
+    }
+
+    /// Skips the next operation, or all of the next ones whose work is done. What they trigger is still performed.
+    fn skip_needless_operations(&mut self, progress: &mut NodeProgress<'a>) {
+        let rest = progress.rest(self.plan);
+        let finished = rest.iter().take_while(|operation| self.finished_meanwhile.contains(&operation.id)).count();
+
+        for operation in rest.iter().take(finished.max(1)) {
+            if finished > 0 {
+                self.skip_operation(operation, "it was done after the plan was made");
+                progress.pending.complete(operation);
+            } else {
+                self.skip_operation(operation, "its triggers did not change");
+            }
+            progress.last = operation.id;
+        }
     }
 
     /// Sends a sequence, and reads its answers up to the first that is no plain success.

@@ -79,6 +79,7 @@ impl<'a> StepSequence<'a> {
                 || self.may_need_archive(node_run)
                 || SessionStep::has_streamed_uploads(&operation.change.action);
             let is_needed = self.ahead.pending.is_needed(operation)
+                && !node_run.finished_meanwhile.contains(&operation.id)
                 && node_run.state.ledger.state(operation.id) != OperationState::Dropped;
             if self.is_full() || must_be_first && !self.steps.is_empty() || !is_needed {
                 return;
@@ -138,7 +139,8 @@ impl<'a> StepSequence<'a> {
         let triggers = self.ahead.pending.add(node_run, operation);
         let ahead = &self.ahead;
         let is_free = |later: &Operation| {
-            !ahead.pending.gains_from(node_run, later)
+            !node_run.finished_meanwhile.contains(&later.id)
+                && !ahead.pending.gains_from(node_run, later)
                 && !ahead.pending.has(later)
                 && !ahead.watched.iter().any(|service| holds_back(node_run, service.operation, later))
         };

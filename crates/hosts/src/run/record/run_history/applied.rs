@@ -121,7 +121,7 @@ impl RunHistory {
 
 impl RecordedOutcome {
     pub fn may_have_changed(&self) -> bool {
-        !["nothing to do", "planned", "not reached"].contains(&self.outcome.as_str())
+        !["nothing to do", "planned", "waiting", "not reached"].contains(&self.outcome.as_str())
     }
 
     /// True if the node has the desired state after the run.

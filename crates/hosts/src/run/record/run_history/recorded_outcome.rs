@@ -115,7 +115,11 @@ pub(super) fn derive_outcomes(plan: &PlainValue, events: &[PlainValue]) -> Vec<(
     let nodes = plan.get_list("nodes");
     let name = |node: &PlainValue| node.get("node").and_then(PlainValue::as_str).map(str::to_owned);
     let nodes = nodes.iter().filter_map(|node| Some((name(node)?, node)));
-    nodes.map(|(name, node)| (name.clone(), derive_outcome(&name, node, events))).collect()
+    let planned = nodes.map(|(name, node)| (name.clone(), derive_outcome(&name, node, events)));
+
+    let waits = RecordedOutcome { outcome: "waiting".to_owned(), ..RecordedOutcome::default() };
+    let waiting = plan.get_list("waiting").iter().filter_map(|node| Some((name(node)?, waits.clone())));
+    planned.chain(waiting).collect()
 }
 
 fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> RecordedOutcome {

@@ -112,7 +112,7 @@ impl RunSummary {
     /// False if the run only planned, or if it is known to have finished all of its nodes.
     pub fn may_have_failures(&self) -> bool {
         let is_unfinished =
-            |(word, _): &(String, usize)| ["failed", "in doubt", "not reached"].contains(&word.as_str());
+            |(word, _): &(String, usize)| ["failed", "in doubt", "not reached", "waiting"].contains(&word.as_str());
         self.mode != RunMode::DryRun.as_str()
             && (self.state == HostRunState::Unfinished || self.counts.iter().any(is_unfinished))
     }
