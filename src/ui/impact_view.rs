@@ -125,7 +125,11 @@ impl ImpactView<'_> {
             out.push_str(&self.value(value));
         }
         if !node.unseen.is_empty() {
-            let words = "? the node was never probed, and may use an OS layer that differs:";
+            let words = if node.unseen.iter().all(|path| path.starts_with("data/")) {
+                "? the node was never probed, and may use an OS layer that differs:"
+            } else {
+                "? the facts of the node were never read, so the effect of these files is not known:"
+            };
             let files = node.unseen.iter().map(|path| format!("      {}\n", self.show(path))).collect::<String>();
             out.push_str(&format!("  {}\n{}", self.paint.quiet(words), files));
         }

@@ -42,6 +42,7 @@ fn an_expression_reads_what_value_reads() {
         ("!CODE '[vars.app.mode, vars.app.version, vars.app.debug]'", json!(["0640", "1.10", false])),
         (r#"!CODE '{"a": None, "b": 1}'"#, json!({"b": 1})),
         ("{a: !CODE None, b: !CODE \"vars.it.get('c', 2)\"}", json!({"b": 2})),
+        ("{port: 22, from: !CODE None}", json!({"port": 22, "from": []})),
         ("[{port: 22, from: !CODE None}]", json!([{"port": 22, "from": []}])),
         (r#"!CODE '[{"port": 22, "from": None}]'"#, json!([{"port": 22, "from": []}])),
     ] {
@@ -57,6 +58,8 @@ fn a_result_merges_with_other_layers_like_a_written_value() {
         ("!CODE '[1]'", "!CODE '[2]'", json!([1, 2])),
         ("!CODE '[1, 2]'", "!delete [1]", json!([2])),
         ("[1]", "!CODE None", json!([1])),
+        ("lower", "!CODE None", json!("lower")),
+        ("!VALUE roles", "!CODE '[2]'", json!([2])),
         ("[1]", "!replace [!CODE '[2]']", json!([2])),
         ("!CODE dict(a = 1, b = 1)", "{b: !CODE 1 + 1}", json!({"a": 1, "b": 2})),
         ("!CODE 1", "!CODE 2", json!(2)),
@@ -71,6 +74,7 @@ fn a_result_merges_with_other_layers_like_a_written_value() {
 fn an_error_points_into_the_expression() {
     for (written, words, place) in [
         ("!CODE |\n    [p.name\n     for p in vars.staf]", "did you mean `vars.staff`?", ".yaml:5:15"),
+        ("!CODE len(staff)", "did you mean `vars.staff`?", ".yaml:3:17"),
         ("!CODE 1 + nothing", "`nothing`", ".yaml:3:17"),
         ("!CODE broken()", "zero", "lib/names.star:6:12"),
         ("!CODE vars.it", "in a circle", ".yaml:3:7"),
@@ -147,7 +151,42 @@ resources:
 
     create("192.0.2.1", "'ping ' + peer").expect(0);
     create("a; reboot", "['ping', peer]").expect(0);
-    assert_says(&create("a; reboot", "'ping ' + peer").expect(1), &["as a list of words"]);
+    for run in ["'ping ' + peer", "['sh', '-c', 'ping ' + peer]"] {
+        assert_says(&create("a; reboot", run).expect(1), &["as a list of words"]);
+    }
+    for run in ["peer", "[peer]"] {
+        assert_says(&create("reboot", run).expect(1), &["the program of a command"]);
+    }
+}
+
+#[test]
+fn none_never_opens_access() {
+    for data in [
+        "ssh: {allow_users: !CODE vars.get('admins')}",
+        "nginx: {sites: [{name: a, root: /a, users: !CODE None}]}",
+        "nginx: {sites: !CODE \"[dict(name = 'a', root = '/a', users = None)]\"}",
+    ] {
+        let refusal = create_sandbox(&format!("modules: [ssh, nginx]\n{data}\n")).suil(&["validate"]).expect(1);
+        assert_says(&refusal, &["which would open access", ".yaml:3:"]);
+    }
+}
+
+#[test]
+fn two_roles_are_compared_by_what_their_expressions_give() {
+    for (first, second, exit) in [
+        ("!CODE '[1]'", "!CODE '[2]'", 0),
+        ("{a: 1}", "!CODE dict(b = 2)", 0),
+        ("1", "!CODE None", 0),
+        ("{a: 1}", "!CODE dict(a = 2)", 1),
+        ("[1]", "!CODE 2", 1),
+    ] {
+        let sandbox = create_sandbox("");
+        sandbox.write(&format!("data/nodes/{NODE}.yaml"), "roles: [demo, first, second]\n");
+        sandbox.write("data/roles/first.yaml", &format!("vars:\n  it: {first}\n"));
+        sandbox.write("data/roles/second.yaml", &format!("vars:\n  it: {second}\n"));
+        let validated = sandbox.suil(&["validate"]).expect(exit);
+        assert_eq!(validated.stderr.contains("different values"), exit == 1, "{first} and {second}");
+    }
 }
 
 #[test]
@@ -166,10 +205,11 @@ fn diff_follows_an_expression_into_the_library() {
     sandbox.write("data/common.yaml", "hierarchy: ['roles/{role}.yaml', 'nodes/{node}.yaml']\n");
     sandbox.write("data/nodes/changed.yaml", "modules: [reader]\nreader: {it: !CODE one()}\n");
     sandbox.write("data/nodes/same.yaml", "modules: [reader]\nreader: {it: !CODE two()}\n");
+    sandbox.write("data/nodes/unprobed.yaml", "modules: [reader]\nreader: {it: !CODE one() * suil.cpus}\n");
     sandbox.write("modules/reader/requires.yaml", "");
     sandbox.write("lib/a.star", "one = lambda: 'old'\ntwo = lambda: 2\n");
     sandbox.commit("first");
 
     sandbox.write("lib/a.star", "one = lambda: 'new'\ntwo = lambda: 1 + 1\n");
-    assert_says(&sandbox.diff(&["HEAD"]), &["changed", "reader.it", "new", "!same"]);
+    assert_says(&sandbox.diff(&["HEAD"]), &["changed", "reader.it", "new", "!same", "lib/a.star"]);
 }

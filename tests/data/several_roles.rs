@@ -3,6 +3,7 @@
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use crate::common::terraform_tree::assert_says;
 use serde_json::{Value, json};
+use suil_hosts::catalogue::{Catalogue, NodeSelection, Workspace};
 
 /// The node has `node_file`. `@` in a role is the test's folder on the node.
 fn create_sandbox(node_file: &str, roles: &[(&str, &str)]) -> NodeSandbox {
@@ -116,4 +117,19 @@ fn an_unrelated_role_changes_the_order_of_no_other_role() {
             }
         }
     }
+}
+
+#[test]
+fn roles_that_include_one_role_each_run_their_own_job() {
+    let shop = "roles: [common]
+modules: [apps]
+apps: {items: [{name: shop, url: 'https://example.com/a.tgz', jobs: [{name: bill, command: bill, every: 1h}]}]}
+";
+    let sandbox = create_sandbox("role: east", &[("common", "modules: []"), ("east", shop), ("west", shop)]);
+    sandbox.write("data/nodes/west.yaml", "role: west");
+
+    let workspace = Workspace::open(&sandbox.path()).expect("a workspace");
+    let catalogue = Catalogue::build(&workspace, &NodeSelection::role("common")).expect("entries");
+    let jobs: Vec<Vec<&str>> = catalogue.entries.iter().map(|entry| entry.list_own_jobs().collect()).collect();
+    assert_eq!(jobs, [["shop/bill"], ["shop/bill"]]);
 }

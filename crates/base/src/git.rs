@@ -48,6 +48,11 @@ use std::sync::{Arc, OnceLock};
 /// How the paths of a workspace's data and modules begin.
 const WORKSPACE_PATHS: [&str; 6] = ["data/", "modules/", "templates/", "files/", "modules.yaml", "modules.lock"];
 
+/// True if a change of this path, from the workspace, may change a node. `lib/` may also have the code of other programs.
+pub fn may_concern_nodes(path: &str) -> bool {
+    is_workspace_path(path) || path.starts_with("lib/") && path.ends_with(".star")
+}
+
 /// True if a path, from the workspace, belongs to its data or modules.
 pub fn is_workspace_path(path: &str) -> bool {
     WORKSPACE_PATHS.iter().any(|start| path.starts_with(start))

@@ -223,7 +223,7 @@ impl<'a> WorkspaceComparison<'a> {
             modules_after: modules(impact.modules_after()),
             code: code.iter().filter(|code| only(&code.module)).map(|code| (*code).clone()).collect(),
             values: values.cloned().collect(),
-            unseen: impact.unseen.to_vec(),
+            unseen: impact.unseen.clone(),
             resources: found,
             layers: self.held.layers(&impact.node, only),
             reads,

@@ -31,12 +31,13 @@ pub struct DataRead {
 }
 
 #[derive(Clone, Debug)]
-pub enum ComputedValue {
-    /// The expression gives `None`.
-    Nothing,
-    Value(YamlValue),
-    /// A mapping of entries for `resources`.
-    Resources(YamlValue),
+pub struct ComputedValue {
+    /// `None` if the expression gives `None`.
+    pub value: Option<YamlValue>,
+    /// True if the value is a mapping of entries for `resources`.
+    pub gives_resources: bool,
+    /// The keys that the mappings in the value have lost, because the expression gives `None` for them.
+    pub omitted_keys: Arc<[String]>,
 }
 
 /// The key of a rule for the hosts that it admits. A rule without this key admits everybody, so it never gets lost.

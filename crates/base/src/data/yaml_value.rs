@@ -109,6 +109,10 @@ pub struct LookupQuery {
     pub nodes: String,
     /// A node must have one of them. Empty: any node.
     pub roles: Vec<String>,
+    /// A node must have one of them. Empty: any node.
+    pub modules: Vec<String>,
+    /// `where`: keys of node files such as `site`, each with the groups of which a node must be in one.
+    pub groups: Vec<(String, Vec<String>)>,
     /// A node must be in one of them, unless one is `all`. Empty: the environment of the reader.
     pub environments: Vec<String>,
     pub ip: Option<IpFilter>,
@@ -133,6 +137,8 @@ impl LookupQuery {
             same: Vec::new(),
             nodes: "*".to_owned(),
             roles: Vec::new(),
+            modules: Vec::new(),
+            groups: Vec::new(),
             environments: Vec::new(),
             ip: None,
             format: None,
@@ -249,6 +255,14 @@ impl YamlValue {
     /// True if the value is a secret, or contains one.
     pub fn has_secret(&self) -> bool {
         self.any(&|kind| matches!(kind, YamlKind::Secret(_)))
+    }
+
+    /// The value itself, or for a `!CODE` that waits to be merged the values of all its layers.
+    pub fn list_layer_values(&self) -> Vec<&YamlValue> {
+        match self.as_code().and_then(|code| code.merge.as_ref()) {
+            Some(merge) => merge.parts.iter().flat_map(YamlValue::list_layer_values).collect(),
+            None => vec![self],
+        }
     }
 
     /// The marker, if the value is a `!CODE`.

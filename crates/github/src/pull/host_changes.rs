@@ -13,7 +13,7 @@ use std::process::{Command, Stdio};
 use std::time::Duration;
 use suil_base::core::plural::format_count;
 use suil_base::core::{OrderBy, Problem, clock, file};
-use suil_base::git::{BareClone, is_workspace_path};
+use suil_base::git::{BareClone, may_concern_nodes};
 
 /// The file that every workspace has.
 const COMMON: &str = "data/common.yaml";
@@ -62,12 +62,12 @@ pub fn compare_hosts(
     to: &str,
     changed: &[String],
 ) -> Result<Option<HostChanges>, Problem> {
-    if !changed.iter().any(|path| is_workspace_path(path)) || clone.read_file(from, COMMON)?.is_none() {
+    if !changed.iter().any(|path| may_concern_nodes(path)) || clone.read_file(from, COMMON)?.is_none() {
         return Ok(None);
     }
     // The child process has no login, so it finds all files in the clone.
-    clone.revision(from, is_workspace_path)?;
-    clone.revision(to, is_workspace_path)?;
+    clone.revision(from, may_concern_nodes)?;
+    clone.revision(to, may_concern_nodes)?;
     let room = file::create_temporary_folder(&std::env::temp_dir(), "suil-")
         .map_err(|e| Problem::new(format!("cannot create a folder: {e}")))?;
     let folder = room.path().join("workspace");

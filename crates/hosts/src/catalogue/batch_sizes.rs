@@ -58,14 +58,22 @@ impl Workspace {
     /// The sizes of the batches of a role, or of the nodes without one. Without sizes, they change together. `None` if the
     /// data does not say.
     pub fn batch_sizes(&self, role: Option<&str>) -> Result<Option<Vec<NodeCount>>> {
-        let layer = role.map(|role| self.role_layer_of(role)).transpose()?.flatten();
-
-        // If the workspace has a module of this name, the key is that module's data.
-        let own_sizes = match layer.filter(|layer| layer.data.get(KEY).is_none()) {
-            Some(layer) => read_batch_sizes(&layer.whole)?,
-            None => None,
-        };
+        let own_sizes = role.map(|role| self.read_own_batch_sizes(role)).transpose()?.flatten();
         Ok(own_sizes.or_else(|| self.common_batch_sizes.clone()))
+    }
+
+    /// The roles whose sizes do not apply to the nodes of `role`, because `role` includes them and has sizes of its own.
+    pub fn list_overridden_batch_roles(&self, role: &str) -> Vec<String> {
+        let has_own_sizes = self.read_own_batch_sizes(role).is_ok_and(|sizes| sizes.is_some());
+        if has_own_sizes { self.list_included_roles(role) } else { Vec::new() }
+    }
+
+    fn read_own_batch_sizes(&self, role: &str) -> Result<Option<Vec<NodeCount>>> {
+        // If the workspace has a module of this name, the key is that module's data.
+        match self.role_layer_of(role)?.filter(|layer| layer.data.get(KEY).is_none()) {
+            Some(layer) => read_batch_sizes(&layer.whole),
+            None => Ok(None),
+        }
     }
 }
 

@@ -223,6 +223,13 @@ pub(super) fn finish_node_entry(
         }
         None => NodeLookups::default(),
     };
+
+    let conflicts = merged.layers.role_conflicts.iter();
+    let problems: Problems = conflicts.filter_map(|conflict| conflict.check_node(node_file, merged.value.as_ref()?, &found)).collect();
+    if !problems.is_empty() {
+        return Err(problems);
+    }
+
     Ok(NodeEntry {
         name: node_file.name.clone(),
         roles: node_file.roles.clone(),

@@ -27,6 +27,8 @@ pub struct ComparedCatalogues {
     pub problems: (Problems, Problems),
     /// The files of OS layers that differ. Before a node is probed, it is not known which of them it reads.
     os: Vec<String>,
+    /// The files in `lib/` that differ, of those that an expression will use once its facts are read.
+    library: Vec<String>,
 }
 
 /// The effect of a change on the data of one node.
@@ -39,8 +41,8 @@ pub struct NodeEntryImpact<'a> {
     pub after: Option<&'a NodeEntry>,
     /// In the order of the data.
     pub values: Vec<ValueDifference>,
-    /// Files of OS layers that differ, if the node was never probed and may read any of them.
-    pub unseen: &'a [String],
+    /// Files that differ, and whose effect is not known until the node is probed: OS layers, and functions for `!CODE`.
+    pub unseen: Vec<String>,
     /// The facts that its lookups gain or lose, and that were never read.
     pub unread: UnreadFacts,
 }
@@ -74,6 +76,7 @@ impl ComparedCatalogues {
             )
         };
         let names = [before, after].map(|workspace| workspace.node_names().collect::<BTreeSet<&str>>());
+        let trees = [before.tree(), after.tree()];
         // `after` is built first, since `before` uses its parsed files.
         let (mut after, wrong_after) = build(after, warnings);
         let (mut before, mut wrong_before) = build(before, Vec::new());
@@ -93,7 +96,11 @@ impl ComparedCatalogues {
                 return Err((wrong_after, wrong_before));
             }
         }
-        Ok(ComparedCatalogues { before, after, problems: (wrong_after, wrong_before), os })
+
+        let used = after.entries.iter().flat_map(|entry| entry.found.list_unevaluated_library_files());
+        let differs = |path: &&String| trees[0].read(path).ok() != trees[1].read(path).ok();
+        let library = BTreeSet::from_iter(used).into_iter().filter(differs).cloned().collect();
+        Ok(ComparedCatalogues { before, after, problems: (wrong_after, wrong_before), os, library })
     }
 
     /// The number of nodes in either revision.
@@ -117,10 +124,12 @@ impl ComparedCatalogues {
                 (Some(before), Some(after)) => compare_entries(before, after, &mut lookups, vault),
                 _ => Vec::new(),
             };
-            let unseen = match after.is_some_and(|entry| entry.provisional) && before.is_some() {
-                true => self.os.as_slice(),
-                false => &[],
-            };
+            let mut unseen = Vec::new();
+            if let Some(entry) = after.filter(|_| before.is_some()) {
+                unseen.extend(self.os.iter().filter(|_| entry.provisional).cloned());
+                let used = entry.found.list_unevaluated_library_files();
+                unseen.extend(self.library.iter().filter(|path| used.contains(path)).cloned());
+            }
             let unread = before.zip(after).map(|(before, after)| lookups.list_unread_differences(before, after));
             Some(NodeEntryImpact {
                 node: first.to_string(),

@@ -37,7 +37,7 @@ pub struct LayerSet {
     /// In run order.
     pub modules: Arc<[String]>,
     resource_turns: Option<Arc<ResourceTurns>>,
-    role_conflicts: Vec<RoleConflict>,
+    role_conflicts: Arc<[RoleConflict]>,
     steps: Vec<LayerSetStep>,
     /// The number of layers at the bottom that are the same for every node.
     shared: usize,
@@ -208,9 +208,6 @@ impl LayerSet {
         let mut problems = self.problems.clone();
         let layers = self.node_layers(workspace, node, &mut problems);
         let value = layers.merge(&mut problems);
-        if let Some(data) = &value {
-            problems.extend(self.role_conflicts.iter().filter_map(|conflict| conflict.check_node(node, data)));
-        }
         if problems.is_empty() { Ok(MergedNode { layers, value }) } else { Err(problems) }
     }
 
@@ -224,7 +221,7 @@ impl LayerSet {
     fn node_layers(&self, workspace: &Workspace, node: &str, problems: &mut Problems) -> NodeLayers {
         let steps = self.steps.iter().skip(self.shared);
         let own = steps.filter_map(|step| self.layer(workspace, node, step, problems)).collect();
-        NodeLayers { shared: self.bottom.clone(), own, resource_turns: self.resource_turns.clone() }
+        NodeLayers { shared: self.bottom.clone(), own, resource_turns: self.resource_turns.clone(), role_conflicts: self.role_conflicts.clone() }
     }
 
     /// Every layer of `node`, lowest first.

@@ -13,6 +13,8 @@ mod lookup_answer;
 mod lookup_cache;
 pub mod lookup_formatter;
 mod lookup_result;
+mod lookup_selector;
+mod lost_limits;
 mod node_values;
 mod own_value;
 mod shell_code;
@@ -25,6 +27,7 @@ pub use lookup_cache::LookupCache;
 pub(super) use lookup_cache::read_section;
 pub use lookup_formatter::{SecretOpener, join_names};
 pub use lookup_result::LookupResult;
+pub(super) use lookup_selector::LookupSelector;
 pub use node_values::OwnData;
 pub use template_lookups::{TemplateAnswer, TemplateLookups};
 
@@ -32,6 +35,7 @@ pub(super) use fact_path::find_fact;
 
 use super::node_file::NodeFile;
 use super::workspace::Workspace;
+use lookup_selector::describe_selection;
 use node_values::NodeValues;
 use own_value::OwnValue;
 use std::collections::HashMap;
@@ -87,6 +91,9 @@ impl NodeLookups {
         values.resolve_all(own.data);
         values.check_size(own.data);
         values.check_computed_resources(own.data);
+        if values.problems.is_empty() {
+            values.check_lost_limits(own.data);
+        }
 
         if let Some(resources) = own.data.get(crate::library::RESOURCES_MODULE).filter(|_| values.problems.is_empty()) {
             values.protect_commands(resources, &[]);
@@ -121,6 +128,16 @@ impl NodeLookups {
         let found = short.by_marker.values_mut().map(|(_, answer)| answer);
         found.filter(|answer| answer.is_plain()).for_each(|answer| *answer = Arc::default());
         short
+    }
+
+    fn has_code(&self) -> bool {
+        self.own.values().any(|(marker, _)| marker.from == LookupSource::Code)
+    }
+
+    /// The files in `lib/`, if a `!CODE` has no value until facts are read.
+    pub(super) fn list_unevaluated_library_files(&self) -> &[String] {
+        let is_waiting = self.own.values().any(|(marker, own)| marker.from == LookupSource::Code && own.is_unknown);
+        if is_waiting { &self.library_files } else { &[] }
     }
 
     /// The answer to a `!LOOKUP` of the entry.
@@ -208,6 +225,9 @@ impl NodeLookups {
                             replace_label(copy, key, &entries);
                         }
                         Expansion::Value(value) => drop(copy.insert(key.clone(), YamlEntry { key: slot.key, value })),
+                        _ if &**key == SOURCE_KEY && slot.value.as_code().is_some() => {
+                            copy.insert(key.clone(), admit_nobody(slot));
+                        }
                         _ => drop(copy.shift_remove(key)),
                     }
                 }
@@ -226,10 +246,14 @@ impl NodeLookups {
         let [lower, upper] = &merge.parts;
         let is_unknown = |value: &Option<YamlValue>| value.as_ref().is_some_and(|value| value.as_code().is_some());
 
-        // Resources under one label replace each other.
-        let is_replaced = self.gives_resources(lower) || self.gives_resources(upper);
-        let lower = if is_replaced { None } else { self.expand(lower, node) };
         let computed_upper = upper.as_code().map(|_| self.expand(upper, node));
+
+        // Resources under one label replace each other. So does any value with another tag, such as a `!LOOKUP`.
+        let has_other_tag = matches!(lower.kind, YamlKind::Lookup(_)) && lower.as_code().is_none();
+        let is_replaced = self.gives_resources(lower)
+            || self.gives_resources(upper)
+            || has_other_tag && matches!(computed_upper, Some(Some(_)));
+        let lower = if is_replaced { None } else { self.expand(lower, node) };
         if is_unknown(&lower) || computed_upper.as_ref().is_some_and(is_unknown) {
             return Ok(Expansion::Same);
         }
@@ -242,7 +266,7 @@ impl NodeLookups {
         Ok(merged.and_then(|merged| self.expand(&merged, node)).map_or(Expansion::Nothing, Expansion::Value))
     }
 
-    fn gives_resources(&self, value: &YamlValue) -> bool {
+    pub(super) fn gives_resources(&self, value: &YamlValue) -> bool {
         value.as_code().is_some_and(|code| match code.list_merged_parts() {
             [_, upper] => self.gives_resources(upper),
             _ => self.own.get(&to_address(code)).is_some_and(|(_, own)| own.gives_resources),
@@ -305,10 +329,13 @@ fn keep_lost_source(written: &YamlValue, mut expanded: YamlValue) -> YamlValue {
         (written.map().and_then(|rule| rule.get_key_value(SOURCE_KEY)), &mut expanded.kind)
         && !rule.contains_key(key)
     {
-        let nobody = YamlValue { kind: YamlKind::List(Arc::default()), place: entry.value.place };
-        Arc::make_mut(rule).insert(key.clone(), YamlEntry { key: entry.key, value: nobody });
+        Arc::make_mut(rule).insert(key.clone(), admit_nobody(entry));
     }
     expanded
+}
+
+fn admit_nobody(source: &YamlEntry) -> YamlEntry {
+    YamlEntry { key: source.key, value: YamlValue { kind: YamlKind::List(Arc::default()), place: source.value.place } }
 }
 
 /// The problem of a required lookup without a value, and of a lookup for one value that finds different ones.
@@ -336,9 +363,9 @@ fn check_answer(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node:
     )
 }
 
-/// A lookup without a role may use its field to choose nodes. One with a role means all nodes of that role.
+/// A lookup with a role or a module means all nodes that have it. Any other lookup may use its field to choose nodes.
 fn check_lacking_nodes(lookup: &LookupQuery, place: Place, answer: &LookupAnswer, node: u32) -> Option<Problem> {
-    if !lookup.required || lookup.roles.is_empty() {
+    if !lookup.required || lookup.roles.is_empty() && lookup.modules.is_empty() {
         return None;
     }
 
@@ -346,18 +373,16 @@ fn check_lacking_nodes(lookup: &LookupQuery, place: Place, answer: &LookupAnswer
     let names = lookup_formatter::name_nodes(lacking.map(|(_, name)| &**name))?;
     let problem = Problem::new(format!("lookup of `{}` finds no value on {names}", lookup.field))
         .at(place)
-        .expected(format!("expected a value on each node of role `{}`", lookup.roles.join("` or `")))
+        .expected(format!("expected a value on each node{}", describe_selection(lookup)))
         .help("set the value there, or add `required: no` to leave such nodes out");
     Some(problem)
 }
 
 fn no_result_problem(lookup: &LookupQuery, place: Place, answer: &LookupAnswer) -> Problem {
-    let roles = lookup.roles.join("` or `");
-    let mut among = match (lookup.nodes.as_str(), roles.as_str()) {
+    let mut among = match (lookup.nodes.as_str(), describe_selection(lookup).as_str()) {
         ("*", "") => "on any node".to_owned(),
-        ("*", role) => format!("on a node of role `{role}`"),
-        (nodes, "") => format!("on a node named `{nodes}`"),
-        (nodes, role) => format!("on a node of role `{role}` named `{nodes}`"),
+        ("*", selection) => format!("on a node{selection}"),
+        (nodes, selection) => format!("on a node{selection} named `{nodes}`"),
     };
     if !lookup.same.is_empty() {
         among += &format!(" with the same `{}`", lookup.same.join("`, `"));

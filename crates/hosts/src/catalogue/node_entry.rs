@@ -67,7 +67,8 @@ impl NodeEntry {
     pub fn list_resource_turns(&self) -> Option<(&[String], HashMap<Place, usize>)> {
         let turns = self.layers.resource_turns.as_ref()?;
         let entries = self.merged_slice(RESOURCES_MODULE)?;
-        let by_place = entries.map()?.iter().map(|(key, entry)| (entry.key, turns.find_turn(key)));
+        let written = entries.list_layer_values().into_iter().filter_map(YamlValue::map).flatten();
+        let by_place = written.map(|(key, entry)| (entry.key, turns.find_turn(key)));
         Some((&turns.other_modules, by_place.collect()))
     }
 

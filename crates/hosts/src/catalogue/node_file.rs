@@ -28,6 +28,8 @@ pub struct NodeFile {
     pub roles: NodeRoles,
     /// The place of the first role; without a role, the start of the file.
     pub role_place: Place,
+    /// How many of them the file names itself. The others are included.
+    pub(super) named_roles: usize,
     /// The same roles in the order of their layers.
     pub(super) layer_roles: Vec<NamedRole>,
     /// The values of the keys that the hierarchy names.
@@ -95,6 +97,7 @@ impl NodeFiles {
             number,
             role_place: roles.first().map_or(layer.whole.place, |(_, place)| *place),
             roles: roles.iter().chain(included_roles).map(|(role, _)| role.as_str()).collect(),
+            named_roles: roles.len(),
             layer_roles,
             groups,
             environment,
@@ -197,6 +200,7 @@ impl NodeFile {
         NodeFile {
             name: name.into(),
             number: u32::MAX,
+            named_roles: roles.iter().count(),
             roles,
             role_place,
             layer_roles,

@@ -1,5 +1,6 @@
 //! The layers of one node.
 
+use super::role_conflicts::RoleConflict;
 use super::run_order::ResourceTurns;
 use super::yaml_layer::YamlLayer;
 use std::sync::Arc;
@@ -16,6 +17,7 @@ pub struct NodeLayers {
     pub own: Vec<Arc<YamlLayer>>,
     /// Set if the roles give their `resources` different places among the modules.
     pub resource_turns: Option<Arc<ResourceTurns>>,
+    pub role_conflicts: Arc<[RoleConflict]>,
 }
 
 /// A node's layers and their merged value, with lookups not resolved.

@@ -1,13 +1,15 @@
 //! Finds two roles of a node that give one resource or variable different values. Neither role is more specific than the other, so
 //! the order of the roles must not decide in silence.
 
+use super::lookup::NodeLookups;
+use super::node_file::NodeFile;
 use super::workspace::Workspace;
 use super::yaml_layer::YamlLayer;
 use crate::library::{RESOURCES_MODULE, VARS_KEY};
 use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{Place, Problem};
-use suil_base::data::{ResolvedScalar, TaggedValue, YamlKind, YamlValue, is_same_value, trace};
+use suil_base::data::{ResolvedScalar, TaggedValue, YamlEntry, YamlKind, YamlValue, is_same_value};
 
 /// Two values for one key. It is only a problem for nodes whose higher layers do not override that key.
 #[derive(Debug)]
@@ -61,7 +63,7 @@ impl ConflictSearch<'_> {
         let later = RoleValue { role: role.to_owned(), value, key_place };
         let known = self.values.entry(path.clone()).or_default();
         known.retain(|earlier| !self.workspace.covers_role(role, &earlier.role));
-        if let Some(earlier) = known.iter().find(|earlier| !can_join(&earlier.value, &later.value)) {
+        for earlier in known.iter().filter(|earlier| !can_join(&earlier.value, &later.value)) {
             self.conflicts.push(RoleConflict { path: path.clone(), earlier: earlier.clone(), later: later.clone() });
         }
         known.push(later);
@@ -81,19 +83,43 @@ fn can_join(earlier: &YamlValue, later: &YamlValue) -> bool {
     };
     match (&earlier.kind, &later.kind) {
         (YamlKind::Map(_), YamlKind::Map(_)) | (YamlKind::List(_), YamlKind::List(_)) => true,
-        (YamlKind::Map(_) | YamlKind::List(_), _) if later.as_code().is_some() => true,
-        (_, YamlKind::Map(_) | YamlKind::List(_)) if earlier.as_code().is_some() => true,
         (YamlKind::Scalar(one), YamlKind::Scalar(other)) if one.text == other.text => true,
         _ => is_unset(earlier) || is_same_value(earlier, later),
     }
 }
 
+/// The same for computed values, whose keys the search could not compare one by one.
+fn can_join_whole(earlier: &YamlValue, later: &YamlValue) -> bool {
+    let agrees = |(key, entry): (&Arc<str>, &YamlEntry)| earlier.get(key).is_none_or(|other| can_join_whole(other, &entry.value));
+    can_join(earlier, later) && later.map().into_iter().flatten().all(agrees)
+}
+
+/// True if the value at `keys` still comes from `place`.
+fn is_in_force(data: &YamlValue, keys: &[&str], place: Place) -> bool {
+    let Some((key, below)) = keys.split_first() else { return data.place == place };
+    data.list_layer_values().into_iter().filter_map(|value| value.get(key)).any(|value| is_in_force(value, below, place))
+}
+
 impl RoleConflict {
-    /// The problem of a node with this merged data; `None` if a higher layer has settled the conflict.
-    pub fn check_node(&self, node: &str, data: &YamlValue) -> Option<Problem> {
+    /// The problem of a node with this merged data; `None` if a higher layer has settled the conflict, or if the values of a
+    /// `!CODE` can be joined.
+    pub fn check_node(&self, node_file: &NodeFile, data: &YamlValue, lookups: &NodeLookups) -> Option<Problem> {
         let RoleConflict { path, earlier, later } = self;
-        let keys: Vec<&str> = path.iter().map(|key| &**key).collect();
-        trace::get_path(data, &keys).filter(|in_force| in_force.place == later.value.place)?;
+        let (node, keys) = (&node_file.name, Vec::from_iter(path.iter().map(|key| &**key)));
+        if !is_in_force(data, &keys, later.value.place) {
+            return None;
+        }
+
+        let values = [&earlier.value, &later.value];
+        let is_label = values.iter().any(|value| lookups.gives_resources(value));
+        let is_scalar = later.value.map().is_none() && later.value.list().is_none() && later.value.as_code().is_none();
+        if values.iter().any(|value| value.as_code().is_some()) && !is_label && !is_scalar {
+            // `None`, and an expression that waits for facts, contradict nothing.
+            let [earlier, later] = values.map(|value| lookups.expand(value, node_file.number).filter(|value| value.as_code().is_none()));
+            if can_join_whole(&earlier?, &later?) {
+                return None;
+            }
+        }
 
         let subject = match keys.as_slice() {
             [RESOURCES_MODULE, resource] => format!("`{resource}`"),

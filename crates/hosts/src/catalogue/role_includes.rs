@@ -29,10 +29,15 @@ impl Workspace {
         included.iter().try_for_each(|(name, place)| self.role_layer(name, *place).map(drop))
     }
 
-    /// True if `role` is `other`, or includes it directly or indirectly.
-    pub(super) fn covers_role(&self, role: &str, other: &str) -> bool {
+    /// The roles that `role` includes, directly or indirectly, in the order of their layers. Mistakes are reported for its nodes.
+    pub(super) fn list_included_roles(&self, role: &str) -> Vec<String> {
         let included = self.read_included_roles(role).and_then(|named| self.add_included_roles(&named));
-        role == other || included.is_ok_and(|included| included.iter().any(|(name, _)| name == other))
+        included.into_iter().flatten().map(|(name, _)| name).collect()
+    }
+
+    /// True if `role` is `other`, or includes it.
+    pub(super) fn covers_role(&self, role: &str, other: &str) -> bool {
+        role == other || self.list_included_roles(role).iter().any(|name| name == other)
     }
 
     /// `includers` are the roles that have led to this one.

@@ -4,10 +4,11 @@
 use super::module_input::{ModuleInput, OrderEntry, list_entries, split_inputs};
 use crate::module::is_stock_place;
 use crate::resource::used_resources::{
-    acts_on_content, find_used_folder, is_package_source, list_used_accounts, list_used_packages,
+    acts_on_content, find_used_folder, is_package, is_package_source, list_used_accounts, list_used_packages,
 };
 use crate::resource::{Facts, OperationVerb, PlannedEffects, Resource, ResourceId};
 use std::collections::HashMap;
+use std::ops::Range;
 use suil_base::core::{OrderBy, digraph::Digraph};
 
 /// The resources of a node in their present order.
@@ -52,7 +53,7 @@ pub fn move_used_resources_first(inputs: Vec<ModuleInput>, facts: &Facts) -> Vec
     let count = ordered.entries.len();
     let mut moves = Vec::new();
     for position in 0..count {
-        let later = ordered.list_used(position).into_iter().filter(|used| *used > position && ordered.can_move(*used));
+        let later = ordered.list_used(position).into_iter().filter(|used| *used > position && ordered.can_move(*used, position));
         moves.extend(later.chain(ordered.find_later_package(position)).map(|used| (position, used)));
     }
     if moves.is_empty() {
@@ -105,8 +106,7 @@ impl<'a> OrderedResources<'a> {
         let mut needs = [self.find_all(resource.needs()), self.list_used(position)].concat();
         needs.retain(|needed| *needed < position);
 
-        // Only packages are joined in transactions.
-        if resource.id().rules().is_some_and(|kind| kind.join.is_some()) {
+        if is_package(resource) {
             needs.extend((0..position).filter(|earlier| self.get(*earlier).is_some_and(is_package_source)));
         }
         needs
@@ -121,8 +121,18 @@ impl<'a> OrderedResources<'a> {
         (first > position && resource.is_wanted() && self.is_missing(first)).then_some(first)
     }
 
-    fn can_move(&self, position: usize) -> bool {
-        self.get(position).is_some_and(|resource| !acts_on_content(resource)) && self.is_missing(position)
+    /// True if the resource at `used` should move before the one at `user`.
+    fn can_move(&self, used: usize, user: usize) -> bool {
+        let Some(resource) = self.get(used).filter(|resource| !acts_on_content(*resource)) else { return false };
+
+        // A package or a command may create accounts and folders. The written order may rely on one before `user`, and the moved
+        // resource on one that it would pass.
+        let has_program = |mut positions: Range<usize>| {
+            positions.any(|position| self.get(position).is_some_and(|other| other.id().is_program() || is_package(other)))
+        };
+        let is_undeclared = |account: &ResourceId| account.name() != "root" && !self.positions.contains_key(account);
+        let may_lose_account = list_used_accounts(resource).iter().any(is_undeclared) && has_program(user..used);
+        !(may_lose_account && has_program(0..user)) && self.is_missing(used)
     }
 
     /// True if the plan creates the resource. One that cannot be compared yet depends on something else that is missing.
@@ -182,6 +192,7 @@ mod tests {
             &["file /srv/a/f", "directory /srv/a {owner: root, recursive: true}"][..],
             &["file /a/f", "directory /a {needs: [file /a/f]}"],
             &["directory /etc/tool", "file /etc/tool/a", "package tool"],
+            &["package app", "file /a/f {owner: app}", "package docker.io", "user app {groups: [docker]}"],
             &["file /a/f {ensure: absent}", "directory /a"],
         ] {
             let ids = written.iter().map(|text| text.split(" {").next().unwrap_or_default());

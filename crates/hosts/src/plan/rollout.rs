@@ -41,6 +41,8 @@ pub struct RoleRules {
     pub sizes: BTreeMap<String, Vec<NodeCount>>,
     /// The roles for which the data asks for batches. The others have the default sizes, or none.
     rolling_roles: BTreeSet<String>,
+    /// For each role, the included roles whose sizes it overrides.
+    overridden_roles: BTreeMap<String, Vec<String>>,
 }
 
 /// Nodes that are changed together.
@@ -92,6 +94,10 @@ impl RoleRules {
             }
         }
 
+        for role in &roles {
+            rules.overridden_roles.insert((*role).to_owned(), workspace.list_overridden_batch_roles(role));
+        }
+
         for roles in role_sets.iter().filter(|_| has_hooks) {
             match workspace.hooks_of_roles(roles) {
                 Ok(hooks) => drop(rules.hooks.insert(roles.clone(), hooks)),
@@ -108,6 +114,12 @@ impl RoleRules {
             self.rolling_roles.insert(role.to_owned());
         }
         self.sizes.insert(role.to_owned(), written.unwrap_or_else(|| DEFAULT_SIZES.to_vec()));
+    }
+
+    /// The roles of a node whose sizes apply to it.
+    fn list_deciding_roles<'a>(&self, roles: &'a NodeRoles) -> Vec<&'a str> {
+        let overridden = Vec::from_iter(roles.iter().filter_map(|role| self.overridden_roles.get(role)).flatten());
+        name_roles(roles).into_iter().filter(|role| !overridden.iter().any(|other| other == role)).collect()
     }
 
     fn asks_for_batches(&self, roles: &NodeRoles) -> bool {
@@ -373,7 +385,7 @@ impl<'a> BatchSplitter<'a> {
         let mut progress: BTreeMap<&str, RoleProgress> = BTreeMap::new();
 
         for (node, roles) in nodes {
-            let names = name_roles(roles);
+            let names = self.rules.list_deciding_roles(roles);
             let batch = names.iter().filter_map(|role| Some(progress.get(role)?.first_batch)).max().unwrap_or(0);
             batches.resize_with(batches.len().max(batch + 1), Vec::new);
             batches.get_mut(batch).into_iter().for_each(|nodes| nodes.push((node, roles)));

@@ -184,3 +184,14 @@ fn the_first_node_of_a_role_is_alone_whichever_nodes_have_another_role() {
         assert_eq!(first_web_nodes, [names[web_nodes.trailing_zeros() as usize]], "{batches}");
     }
 }
+
+#[test]
+fn the_sizes_of_a_role_override_those_of_the_roles_that_it_includes() {
+    let rules = RoleRules {
+        sizes: [("base".to_owned(), DEFAULT_SIZES.to_vec()), ("etcd".to_owned(), Vec::new())].into(),
+        overridden_roles: [("etcd".to_owned(), vec!["base".to_owned()])].into(),
+        ..RoleRules::default()
+    };
+    let nodes = [("a", "etcd+base"), ("b", "etcd+base"), ("c", "base"), ("d", "base")];
+    assert_eq!(deal_by_rules(&nodes, &rules, None).0, "base: c, base+etcd: a b | base: d");
+}

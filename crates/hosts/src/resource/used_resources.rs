@@ -35,7 +35,7 @@ pub fn find_used_folder(resource: &dyn Resource) -> Option<ResourceId> {
     Some(ResourceId::new(directory::KIND.name, path::parent_folder(own_path)))
 }
 
-/// True for a `directory` that changes or deletes what is in it. Its place below its files is on purpose.
+/// True for a `directory` that changes or deletes what is in it. It may be declared after its files on purpose.
 pub fn acts_on_content(folder: &dyn Resource) -> bool {
     folder.wanted_path().is_recursive || directory::find_exclusive_folder(folder).is_some()
 }
@@ -43,6 +43,7 @@ pub fn acts_on_content(folder: &dyn Resource) -> bool {
 /// The packages of which the resource needs one. `is_declared` is true for the resources that come before it.
 pub fn list_used_packages(resource: &dyn Resource, is_declared: impl Fn(&ResourceId) -> bool) -> Vec<ResourceId> {
     if resource.kind() == service::KIND.name {
+        // The package is assumed to have the name of the service: `postgresql` for `postgresql@16-main`.
         let unit = resource.name().trim_end_matches(".service");
         return vec![package::to_package_id(unit.split('@').next().unwrap_or(unit))];
     }
@@ -51,12 +52,16 @@ pub fn list_used_packages(resource: &dyn Resource, is_declared: impl Fn(&Resourc
     }
 
     // A file in /etc/nginx needs the package nginx, unless the data creates its folder, to configure nginx before it starts.
-    let has_own_folder = find_used_folder(resource).is_none_or(|folder| is_declared(&folder));
+    let lacks_folder = find_used_folder(resource).is_some_and(|folder| !is_declared(&folder));
     let settings_folder = resource.claim().and_then(|(own_path, _)| own_path.strip_prefix("/etc/")?.split_once('/'));
     match settings_folder {
-        Some((name, _)) if !has_own_folder => vec![package::to_package_id(name)],
+        Some((name, _)) if lacks_folder => vec![package::to_package_id(name)],
         _ => Vec::new(),
     }
+}
+
+pub fn is_package(resource: &dyn Resource) -> bool {
+    resource.kind() == package::KIND.name
 }
 
 /// True for a resource that says where packages come from.

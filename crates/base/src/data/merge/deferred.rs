@@ -1,5 +1,5 @@
 //! The merge of a `!CODE` with a value of another layer. A computed list joins other lists, as a written one does, but only the node
-//! decides whether the result is a list. So the merge waits until the expression has its value.
+//! decides whether the result is a list. And `None` leaves the lower value in place. So the merge waits until the expression has its value.
 
 use super::super::tagged_value::{MergeStrategy, TaggedContent};
 use super::super::yaml_value::LookupSource;
@@ -26,13 +26,12 @@ pub(super) fn defer_merge(lower: &YamlValue, upper: &TaggedValue) -> Option<Yaml
     let upper_code = upper.plain().and_then(YamlValue::as_code);
     let code = upper_code.or(lower.as_code())?;
 
-    let has_items = lower.list().is_some_and(|list| !list.is_empty()) || lower.map().is_some_and(|map| !map.is_empty());
     let needs_lower_value = match upper.tag.map(|tag| tag.strategy) {
         Some(MergeStrategy::Replace) => false,
         Some(_) => !matches!(upper.content, TaggedContent::Nothing),
         None => upper_code.is_some() || upper.is_list() || upper.is_map(),
     };
-    if !needs_lower_value || !has_items && lower.as_code().is_none() {
+    if !needs_lower_value {
         return None;
     }
 

@@ -25,19 +25,20 @@ pub enum AnsibleGroup {
 }
 
 impl AnsibleGroup {
-    fn to_layer_key(&self) -> LayerKey {
+    fn to_layer_key(&self, workspace: &Workspace) -> LayerKey {
         let (roles, groups, listed) = Default::default();
         let of_all = LayerKey { roles, groups, listed, family: None, release: None };
         match self {
             AnsibleGroup::All => of_all,
-            AnsibleGroup::Role(role) => LayerKey { roles: [role.as_str()].into_iter().collect(), ..of_all },
+            AnsibleGroup::Role(role) => {
+ LayerKey { roles: workspace.list_included_roles(role).into_iter().chain([role.clone()]).collect(), ..of_all } },
             AnsibleGroup::OfHierarchy(key, name) => LayerKey { groups: [(key.clone(), name.clone())].into(), ..of_all },
         }
     }
 
     /// Its layers, with those of all nodes.
     fn list_layers(&self, workspace: &Workspace) -> Result<Vec<Arc<YamlLayer>>> {
-        workspace.layer_sets().get(workspace, &self.to_layer_key()).layers(workspace, ANY_HOST)
+        workspace.layer_sets().get(workspace, &self.to_layer_key(workspace)).layers(workspace, ANY_HOST)
     }
 }
 
@@ -67,7 +68,7 @@ pub fn build_group_variables(
 
 /// `None` if the group has no data.
 fn imagine_member(workspace: &Workspace, group: &AnsibleGroup, layers: &[Arc<YamlLayer>]) -> Option<NodeEntry> {
-    let LayerKey { roles, groups, .. } = group.to_layer_key();
+    let LayerKey { roles, groups, .. } = group.to_layer_key(workspace);
     let node_file = NodeFile::imagine(ANY_HOST, roles, groups, layers.last()?.clone());
     let layers = NodeLayers { own: layers.to_vec(), ..NodeLayers::default() };
     let (system, data) = (NodeSystem::default(), layers.merge(&mut Problems::new())?);

@@ -3,14 +3,13 @@
 use super::super::entry_impact::is_written_alike;
 use super::super::fact_store::PROBE;
 use super::super::node_system::NodeSystem;
-use super::super::yaml_layer::collect_problems;
 use super::node_values::{FoundValue, NodeValues, WRITTEN_NAMES};
 use super::own_value::OwnValue;
 use crate::library::VARS_KEY;
 use std::collections::HashMap;
 use std::hash::{DefaultHasher, Hash, Hasher};
 use std::sync::Arc;
-use suil_base::core::{Place, PlainValue, Problem, Problems, Result, shell};
+use suil_base::core::{Place, PlainValue, Problem, Problems, Result};
 use suil_base::data::expression::{ComputedValue, DataRead, Expression};
 use suil_base::data::{LookupQuery, YamlEntry, YamlKind, YamlMap, YamlValue};
 
@@ -32,8 +31,14 @@ impl NodeValues<'_> {
         let Some(compiler) = self.workspace.expression_compiler() else {
             return OwnValue { is_unknown: true, ..OwnValue::default() };
         };
-        let expression = compiler.compile(&lookup.field, tag, &|name| self.is_data_name(name));
-        let Some(expression) = collect_problems(expression, &mut self.problems) else { return OwnValue::default() };
+        let expression = match compiler.compile(&lookup.field, tag, &|name| self.is_data_name(name)) {
+            Ok(expression) => expression,
+            Err(problems) => {
+                let problems = Vec::from_iter(problems.into_iter().map(|problem| self.suggest_variable(problem, tag)));
+                self.problems.extend(problems);
+                return OwnValue::default();
+            }
+        };
         self.lookups.library_files = expression.library_files();
 
         let known_problems = self.problems.len();
@@ -45,17 +50,25 @@ impl NodeValues<'_> {
             return own;
         }
 
-        let (value, gives_resources) = match self.cache.computed.evaluate(&*expression, values, tag) {
-            Ok(ComputedValue::Nothing) => (None, false),
-            Ok(ComputedValue::Value(value)) => (Some(value), false),
-            Ok(ComputedValue::Resources(entries)) => (Some(entries), true),
+        match self.cache.computed.evaluate(&*expression, values, tag) {
+            Ok(ComputedValue { value, gives_resources, omitted_keys }) => {
+                self.expanded_size = value.as_ref().map_or(0, |value| self.count_values(value).0);
+                OwnValue { value, gives_resources, omitted_keys, ..own }
+            }
             Err(problems) => {
                 self.report_failure(problems, &missing);
-                (None, false)
+                own
             }
-        };
-        self.expanded_size = value.as_ref().map_or(0, |value| self.count_values(value).0);
-        OwnValue { value, gives_resources, ..own }
+        }
+    }
+
+    /// A template knows a variable by its bare name, so users try that in an expression too.
+    fn suggest_variable(&mut self, problem: Problem, tag: Place) -> Problem {
+        let variables = self.read_section(VARS_KEY, "", tag).flatten();
+        match variables.iter().filter_map(YamlValue::map).flat_map(YamlMap::keys).find(|name| problem.is_about(name)) {
+            Some(name) => problem.help(format!("did you mean `{VARS_KEY}.{name}`?")),
+            None => problem,
+        }
     }
 
     fn is_data_name(&self, name: &str) -> bool {
@@ -96,7 +109,7 @@ impl NodeValues<'_> {
 
         match found {
             FoundValue::Value(value) => {
-                inputs.own.has_foreign_syntax |= is_foreign && value.any(&needs_quotes);
+                inputs.own.foreign_inputs.extend(is_foreign.then(|| value.clone()));
                 inputs.own.parts.push((path, Some(value.place).filter(|source| *source != tag)));
                 inputs.set(keys, value);
             }
@@ -165,16 +178,6 @@ impl NodeValues<'_> {
                 .help("write it below `resources`, with any label as its key: `backups: !CODE …`");
             self.problems.push(Problem { place, ..problem });
         }
-    }
-}
-
-/// True for a text or a key that a shell would not read as one plain word.
-fn needs_quotes(kind: &YamlKind) -> bool {
-    let is_special = |text: &str| !text.is_empty() && shell::quote(text) != text;
-    match kind {
-        YamlKind::Scalar(scalar) => is_special(&scalar.text),
-        YamlKind::Map(map) => map.keys().any(|key| is_special(key)),
-        _ => false,
     }
 }
 

@@ -38,6 +38,15 @@ pub(super) fn choose_job_nodes(values: &mut NodeValues<'_>, apps: &YamlValue) ->
     Ok(job_nodes)
 }
 
+impl Workspace {
+    /// The roles whose nodes share the jobs of this node. An included role, such as `common`, is one only if it has applications.
+    pub fn list_job_roles<'a>(&self, node_file: &'a NodeFile) -> Vec<&'a str> {
+        let has_apps = |role| self.role_layer_of(role).ok().flatten().is_some_and(|layer| layer.data.get(APPS_MODULE).is_some());
+        let roles = node_file.roles.iter().enumerate();
+        roles.filter(|(number, role)| *number < node_file.named_roles || has_apps(role)).map(|(_, role)| role).collect()
+    }
+}
+
 fn find_first_node(workspace: &Workspace, cache: &mut LookupCache, own: &NodeFile, job: &str) -> Result<String> {
     if own.roles.is_empty() {
         return Ok(own.name.to_string());
@@ -47,12 +56,13 @@ fn find_first_node(workspace: &Workspace, cache: &mut LookupCache, own: &NodeFil
         return Ok(known.clone());
     }
 
+    let job_roles = workspace.list_job_roles(own);
     let is_elsewhere =
         |node| workspace.find_environment(node).is_some_and(|name| own.environment.as_deref() != Some(&name));
     for name in workspace.node_names().filter(|node| !is_elsewhere(node)) {
         // A node whose file is broken may be the first one, so it cannot be skipped.
         let other = workspace.node_file(name)?;
-        let is_peer = other.environment == own.environment && other.roles.iter().any(|role| own.roles.contains(role));
+        let is_peer = other.environment == own.environment && other.roles.iter().any(|role| job_roles.contains(&role));
         if is_peer && has_job(workspace, cache, &other, job)? {
             cache.job_nodes.insert(key, name.to_owned());
             return Ok(name.to_owned());
@@ -86,7 +96,8 @@ fn has_job(workspace: &Workspace, cache: &mut LookupCache, node_file: &NodeFile,
 /// The module's schema reports values of the wrong type.
 fn list_jobs(values: &mut NodeValues<'_>, apps: &YamlValue) -> Vec<ScheduledJob> {
     let mut jobs = Vec::new();
-    for item in read_list(values, apps, "items") {
+    let Some(apps) = resolve(values, apps) else { return jobs };
+    for item in read_list(values, &apps, "items") {
         for job in read_list(values, &item, "jobs") {
             let [Some((application, _)), Some((name, _))] = [&item, &job].map(|one| read_text(values, one, "name"))
             else {

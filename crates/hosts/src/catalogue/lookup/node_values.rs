@@ -137,7 +137,7 @@ impl<'a> NodeValues<'a> {
     }
 
     /// The merged data of a module, if it has any. `None` if `rest` depends on a system that is not known.
-    fn read_section(&mut self, module: &str, rest: &str, place: Place) -> Option<Option<YamlValue>> {
+    pub(super) fn read_section(&mut self, module: &str, rest: &str, place: Place) -> Option<Option<YamlValue>> {
         let (workspace, node_file) = (self.workspace, self.node_file);
         if let Some(own) = self.own {
             return Some(own.data.get(module).cloned());

@@ -24,8 +24,10 @@ pub struct OwnValue {
     pub is_unknown: bool,
     /// As [`NodeValues::has_read_foreign_value`].
     pub is_foreign: bool,
-    /// True if a `!CODE` has read such a value, and a shell would not take it as one plain word.
-    pub has_foreign_syntax: bool,
+    /// The values of that sort which a `!CODE` has read.
+    pub foreign_inputs: Vec<YamlValue>,
+    /// The keys inside the value for which a `!CODE` gives `None`.
+    pub omitted_keys: Arc<[String]>,
     /// True if the value is a mapping of entries, which replace the key of a `!CODE` in `resources`.
     pub gives_resources: bool,
     /// The number of values in it. A lookup of other nodes counts as one.

@@ -41,14 +41,8 @@ impl NodeValues<'_> {
 
     /// The same for `build` and `migrate` in the data of `apps`.
     pub(super) fn protect_release_commands(&mut self, apps: &YamlValue) {
-        let mut lists = Vec::from_iter(apps.get("items"));
-        let mut items = Vec::new();
-        while let Some(list) = lists.pop() {
-            lists.extend(list.as_code().into_iter().flat_map(|code| code.list_merged_parts()));
-            items.extend(list.list().into_iter().flatten());
-        }
-
-        for item in items {
+        let lists = apps.list_layer_values().into_iter().filter_map(|apps| apps.get("items"));
+        for item in lists.flat_map(YamlValue::list_layer_values).filter_map(YamlValue::list).flatten() {
             for step in RELEASE_STEPS {
                 let Some(command @ YamlValue { kind: YamlKind::Lookup(_), .. }) = item.get(step) else { continue };
                 let path = ["items", "0", step];

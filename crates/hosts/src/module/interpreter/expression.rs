@@ -183,11 +183,9 @@ impl CompiledExpression {
 }
 
 fn is_same_result(first: &ComputedValue, second: &ComputedValue) -> bool {
-    match (first, second) {
-        (ComputedValue::Nothing, ComputedValue::Nothing) => true,
-        (ComputedValue::Value(first), ComputedValue::Value(second))
-        | (ComputedValue::Resources(first), ComputedValue::Resources(second)) => is_same_value(first, second),
-        _ => false,
+    match (&first.value, &second.value) {
+        (Some(first), Some(second)) => is_same_value(first, second),
+        (first, second) => first.is_none() && second.is_none(),
     }
 }
 

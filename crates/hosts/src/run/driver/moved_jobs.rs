@@ -13,7 +13,8 @@ pub(super) fn warn_of_moved_jobs(
     let mut warnings = Problems::new();
     for entry in entries {
         for job in entry.list_own_jobs().filter(|job| starts_job(plans, entry, job)) {
-            for role in entry.roles.iter() {
+            let node_file = workspace.node_file(&entry.name)?;
+            for role in workspace.list_job_roles(&node_file) {
                 let nodes = select_node_names(workspace, &NodeSelection::role(role))?;
                 let is_peer =
                     |node: &&String| workspace.find_environment(node).as_deref() == entry.environment.as_deref();

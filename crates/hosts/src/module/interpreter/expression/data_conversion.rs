@@ -11,7 +11,7 @@ use starlark::values::list::{AllocList, ListRef};
 use starlark::values::structs::StructRef;
 use starlark::values::tuple::TupleRef;
 use starlark::values::{Heap, Value, ValueLike};
-use std::collections::HashMap;
+use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem};
 use suil_base::data::expression::{ComputedValue, SOURCE_KEY};
@@ -24,6 +24,7 @@ pub struct DataConverter<'a> {
     has_octal_numbers: bool,
     /// How the inputs spell true and false below each key, and below any key (the empty one). A field for text gets that word.
     truth_words: HashMap<(String, bool), Arc<str>>,
+    omitted_keys: BTreeSet<String>,
     room: ValueRoom,
 }
 
@@ -38,8 +39,8 @@ struct ResultPosition<'a> {
 
 impl<'a> DataConverter<'a> {
     pub fn new(trial: SecretTrial, tag: Place, places: &'a ExpressionPlaces, has_octal_numbers: bool) -> Self {
-        let (truth_words, room) = Default::default();
-        DataConverter { secrets: SecretTable::new(trial), tag, places, has_octal_numbers, truth_words, room }
+        let (truth_words, omitted_keys, room) = Default::default();
+        DataConverter { secrets: SecretTable::new(trial), tag, places, has_octal_numbers, truth_words, omitted_keys, room }
     }
 
     /// `key` is the nearest key above the value.
@@ -66,14 +67,21 @@ impl<'a> DataConverter<'a> {
         }
     }
 
-    pub fn read_result(&mut self, result: Value<'_>) -> Result<ComputedValue, Problem> {
-        let (mut leaves, mut entries) = (Vec::new(), YamlMap::new());
+    pub fn read_result(mut self, result: Value<'_>) -> Result<ComputedValue, Problem> {
+        let mut leaves = Vec::new();
         self.flatten(result, 0, &mut leaves)?;
-        if leaves.iter().all(|leaf| leaf.downcast_ref::<EntryValue>().is_none()) {
-            let position = ResultPosition { key: "", depth: 0, place: self.tag };
-            return Ok(self.read_value(result, position)?.map_or(ComputedValue::Nothing, ComputedValue::Value));
-        }
 
+        let gives_resources = leaves.iter().any(|leaf| leaf.downcast_ref::<EntryValue>().is_some());
+        let value = if gives_resources {
+            Some(self.read_entries(leaves)?)
+        } else {
+            self.read_value(result, ResultPosition { key: "", depth: 0, place: self.tag })?
+        };
+        Ok(ComputedValue { value, gives_resources, omitted_keys: self.omitted_keys.into_iter().collect() })
+    }
+
+    fn read_entries(&mut self, leaves: Vec<Value<'_>>) -> Result<YamlValue, Problem> {
+        let mut entries = YamlMap::new();
         for leaf in leaves {
             let entry = leaf
                 .downcast_ref::<EntryValue>()
@@ -84,7 +92,7 @@ impl<'a> DataConverter<'a> {
                 YamlEntry { key: place, value }.add_with_free_key(&entry.key, &mut entries);
             }
         }
-        Ok(ComputedValue::Resources(YamlValue { kind: YamlKind::Map(Arc::new(entries)), place: self.tag }))
+        Ok(YamlValue { kind: YamlKind::Map(Arc::new(entries)), place: self.tag })
     }
 
     /// Collects the values in nested lists, without `None`.
@@ -139,8 +147,9 @@ impl<'a> DataConverter<'a> {
 
             let nobody = || YamlValue { kind: YamlKind::List(Arc::default()), place: inside.place };
             let value = self.read_value(item, ResultPosition { key: &key, ..inside })?;
-            if let Some(value) = value.or_else(|| (key == SOURCE_KEY).then(nobody)) {
-                map.insert(key.into(), YamlEntry { key: inside.place, value });
+            match value.or_else(|| (key == SOURCE_KEY).then(nobody)) {
+                Some(value) => _ = map.insert(key.into(), YamlEntry { key: inside.place, value }),
+                None => _ = self.omitted_keys.insert(key),
             }
         }
         Ok(map)
