@@ -3,6 +3,7 @@
 //! `ansible_import/` and `ansible_templates/` are Python programs that compare suil with Ansible itself.
 
 mod affected_nodes; // `suil diff` and `--affected`
+mod ansible_loops; // `!CODE` beside ten tasks of Ansible
 mod catalogue; // lookups, order, selection and explanations
 mod computed_values; // `!CODE`
 mod data_corpus; // loading, merging and decrypting the shared corpora
