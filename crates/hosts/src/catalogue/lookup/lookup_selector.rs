@@ -175,7 +175,7 @@ impl<'a> LookupSelector<'a> {
             self.has_role(node) && self.query.groups.iter().any(|(key, _)| node.find_group(key).is_none());
         if lacks_role || lacks_group {
             // The key itself may be misspelt.
-            return node.layer.problems.iter().cloned().collect();
+            return node.layer.problems.clone();
         }
 
         let misspelt = if self.has_role(node) { self.find_misspelt_group(node) } else { self.find_misspelt_role(node) };
