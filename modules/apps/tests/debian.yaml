@@ -39,6 +39,7 @@ resources:
         ExecStart=/bin/sh -c 'exec ./wiki --port 80 --greeting \"it\'s 100%%\"'
         ExecStartPost=/bin/sh -c 'until curl -fs --connect-to "::$$(ss -Hltne "sport = :80" | grep -w "uid:$$(id -u wiki)" | tr -s " " | cut -d " " -f 4 | grep -om 1 "^[][0-9a-f.:]*:")" -o /dev/null "http://127.0.0.1:80/status?of=web&all=%%241"; do sleep 1; kill -0 $$MAINPID 2>/dev/null || test -e /proc/$$MAINPID/status || exit; done'
         TimeoutStartSec=60
+        Environment=HOME=/var/lib/wiki
         Environment="WIKI_NAME=a \"b\" $c"
         EnvironmentFile=/etc/suil-apps/wiki.env
         Restart=on-failure
