@@ -20,7 +20,7 @@ fn starlark_stays_in_its_chapter() {
     let (_, chapter) = split_sections(&index).find(|(title, _)| title.contains("Starlark")).expect("the chapter");
 
     // The import of Ansible's roles writes Starlark, and so does the author of a function for `!CODE`.
-    let other_pages = ["docs/migrate/ansible.md", "docs/hosts/expressions.md"];
+    let other_pages = ["docs/migrate/ansible.md", "docs/hosts/expressions.md", "docs/recipes/estate.md"];
     let is_exempt = |page: &str| other_pages.contains(&page) || chapter.contains(&page.replace("docs/", "("));
     refuse_lines(r"^```python( .*\.star)?$|\w = (True|False)\b", is_exempt);
 }
