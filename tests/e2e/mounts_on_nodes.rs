@@ -120,17 +120,20 @@ fn a_tmpfs_gets_the_owner_of_its_folder_and_a_prune_keeps_its_files() {
 resources:
   directory /srv/cache: {owner: www-data, mode: '0750'}
   mount /srv/cache: {source: tmpfs, type: tmpfs}
+  mount /srv/deep: {source: tmpfs, type: tmpfs}
+  directory /srv/deep/sub:
 ",
     );
     workspace.apply(NODE, 0);
     let read_state = || run_on_node(NODE, "stat -c '%U %a' /srv/cache; ls /srv/cache; findmnt -no FSTYPE /srv/cache");
-    run_on_node(NODE, "touch /srv/cache/data");
+    run_on_node(NODE, "touch /srv/cache/data /srv/deep/sub/data");
     assert_eq!(read_state().trim(), "www-data 750\ndata\ntmpfs");
 
     workspace.role("modules: [resources]\n");
     let prune = || workspace.suil(&["apply", "--node", NODE, "--confirm", "--prune"]).expect(0).stdout;
     assert!(prune().contains("stays: its files are only in memory"));
     assert_eq!(read_state().trim(), "www-data 750\ndata\ntmpfs");
+    assert_eq!(run_on_node(NODE, "ls /srv/deep/sub").trim(), "data");
 
     run_on_node(NODE, "rm /srv/cache/data");
     prune();

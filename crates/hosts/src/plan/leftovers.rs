@@ -248,6 +248,13 @@ impl Leftovers {
         let paths = self.removed_paths();
         let mut earlier = PlannedEffects::default();
         let mut staying: Vec<String> = Vec::new();
+        let folders = self.found.iter().filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries));
+        let has_other_content = |folder: &str| !TestFact::is_passed(facts, &request_other_content(folder, &paths));
+        let full_folders: Vec<String> = folders
+            .filter(|folder| exists(&*folder.removal, facts) && has_other_content(folder.removal.name()))
+            .map(|folder| folder.removal.name().to_owned())
+            .collect();
+
         // Mounts come first, and the content of a folder comes before the folder.
         for leftover in &mut self.found {
             let removal = &*leftover.removal;
@@ -258,16 +265,16 @@ impl Leftovers {
 
             leftover.is_covered |= self.declared.overwrites(removal, facts);
             let name = removal.name();
-            let is_full = || {
-                !TestFact::is_passed(facts, &request_other_content(name, &paths))
-                    || staying.iter().any(|path| is_below(path, name))
-            };
+            let is_full = || has_other_content(name) || staying.iter().any(|path| is_below(path, name));
+            let has_full_folder = || full_folders.iter().any(|folder| is_below(folder, name));
             let is_own = || {
                 PathDigest::find(facts, &request_digest(name)).is_some_and(|now| leftover.own_digests.contains(&now))
             };
             let reason = match leftover.guard {
                 RemovalGuard::Refusal(reason) if is_refused(removal, facts, &self.declared) => reason,
-                RemovalGuard::VolatileEntries(is_volatile) if is_volatile(removal, facts) && is_full() => {
+                RemovalGuard::VolatileEntries(is_volatile)
+                    if is_volatile(removal, facts) && (is_full() || has_full_folder()) =>
+                {
                     // It is empty after the next boot at the latest, and a later prune removes it then.
                     self.postponed.insert(leftover.id.clone());
                     "its files are only in memory"
@@ -321,7 +328,10 @@ impl Leftovers {
 
     /// The facts that show whether the leftovers still exist.
     pub fn requests(&self) -> Vec<FactRequest> {
-        let folders = self.found.iter().filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries | RemovalGuard::VolatileEntries(_)));
+        let folders = self
+            .found
+            .iter()
+            .filter(|leftover| matches!(leftover.guard, RemovalGuard::Entries | RemovalGuard::VolatileEntries(_)));
         let paths = self.removed_paths();
         let content = folders.map(|folder| request_other_content(folder.removal.name(), &paths));
         let shared = self.found.iter().filter(|leftover| !leftover.own_digests.is_empty());
