@@ -111,15 +111,16 @@ user_set_shadow() {
 }
 
 # Prints a free uid that owns no files, or fails if useradd cannot choose one that does. A removed user may have left files, and so may
-# a user who got another number. The owner of the new user's own home is its earlier self.
+# a user who got another number. The number is also free as a gid, so that useradd gives it to the user's own group.
+# The owner of the new user's own home is its earlier self.
 user_find_safe_uid() {
     user_left=$({
-        find /home/ -xdev -maxdepth 1 -nouser -exec stat -c %u {} +
-        find /var/lib/ /var/log/ /var/spool/ /var/www/ /var/opt/ /srv/ /opt/ -xdev -maxdepth 2 -nouser -prune -exec stat -c %u {} +
-    } 2>/dev/null | grep -vxF -e "$(stat -c %u -- "${user_home:-/home/$user_name}" 2>/dev/null)") || return 1
+        find /home/ -xdev -maxdepth 1 \( -nouser -o -nogroup \) -exec stat -c '%u %g' {} +
+        find /var/lib/ /var/log/ /var/spool/ /var/www/ /var/opt/ /srv/ /opt/ -xdev -maxdepth 2 \( -nouser -o -nogroup \) -prune -exec stat -c '%u %g' {} +
+    } 2>/dev/null | grep -v -e "^$(stat -c %u -- "${user_home:-/home/$user_name}" 2>/dev/null) ") || return 1
 
     # As useradd does, people get the number after the highest one, and system accounts count down.
-    printf '%s\n' "$user_left" | awk -F : -v is_system="$user_system" '
+    printf '%s\n' "$user_left" | tr ' ' '\n' | awk -F : -v is_system="$user_system" '
         BEGIN {
             limit["UID_MIN"] = 1000; limit["UID_MAX"] = 60000; limit["SYS_UID_MIN"] = 101; limit["SYS_UID_MAX"] = 999
             while ((getline line <"/etc/login.defs") > 0) if (split(line, words, " ") > 1 && words[1] in limit) limit[words[1]] = words[2] + 0
@@ -127,13 +128,14 @@ user_find_safe_uid() {
             first = limit[prefix "UID_MIN"]; last = limit[prefix "UID_MAX"]; highest = first - 1
         }
         NF == 1 { is_taken[$1] = 1; has_left = has_left || $1 >= first && $1 <= last; next }
+        FILENAME == "/etc/group" { is_taken[$3] = 1; next }
         { is_taken[$3] = 1; if ($3 > highest && $3 <= last) highest = $3 + 0 }
         END {
             step = prefix == "" ? 1 : -1
             for (uid = step > 0 ? highest + 1 : last; has_left && uid >= first && uid <= last; uid += step)
                 if (!(uid in is_taken) && system("getent passwd " uid " >/dev/null")) { print uid; exit }
             exit 1
-        }' - /etc/passwd
+        }' - /etc/passwd /etc/group
 }
 
 # Edits the files directly if there are no account tools, or only those of busybox, which cannot change a user.

@@ -68,3 +68,16 @@ fn an_administrator_needs_no_password_whatever_a_later_rule_says() {
     workspace.suil(&["apply", "--node", NODE, "--confirm"]).expect(0);
     assert_eq!(workspace.outcome(NODE), "nothing to do");
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_new_user_does_not_get_the_group_of_a_removed_one() {
+    // The gid of the removed user is the number after its uid, as it is once any other group exists.
+    let leave_home = "useradd -m -u 3000 early; install -d -o 3001 -g 3002 -m 750 /home/gone; touch /home/gone/diary";
+    run_on_node(NODE, leave_home);
+
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [resources]\nresources:\n  user new:\n");
+    workspace.apply(NODE, 0);
+    assert_eq!(run_on_node(NODE, "id -u new; id -g new").trim(), "3003\n3003");
+}
