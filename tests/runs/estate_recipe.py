@@ -203,6 +203,13 @@ def fail_over(estate: Estate) -> None:
     estate.primary, estate.replica = estate.replica, estate.primary
 
     expect("the rows from before the failover", estate.query(estate.primary, "shop", earlier_rows), count)
+    for node in estate.web_nodes:
+        for app in APPS:
+            expect(f"{app} on {node} without a replica", estate.visit(node, app).split(": visit")[0], app)
+
+
+def replace_replica(estate: Estate) -> None:
+    estate.reader.follow("Replace the replica")
     check_estate(estate)
 
 
@@ -240,7 +247,17 @@ def deploy_bad_release(estate: Estate) -> None:
     check_estate(estate)
 
 
-STEPS = [write_data, apply_once, add_node, count_lines, rotate_password, fail_over, rotate_password, deploy_bad_release]
+STEPS = [
+    write_data,
+    apply_once,
+    add_node,
+    count_lines,
+    rotate_password,
+    fail_over,
+    replace_replica,
+    rotate_password,
+    deploy_bad_release,
+]
 
 
 def main() -> None:

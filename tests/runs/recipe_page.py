@@ -12,6 +12,8 @@ from pathlib import Path
 from fleet_node import KEY, FleetNode, write_file
 
 FENCE = re.compile(r"^```(\w+) ?(\S*)\n(.*?)^```", re.MULTILINE | re.DOTALL)
+PROBLEM = re.compile(r"^suil: ", re.MULTILINE)
+ERROR = re.compile(r"^suil: (?!warning: )", re.MULTILINE)
 PERSON = re.compile(r"(name: (\w+),.*)ssh-ed25519 AAAA…")
 
 
@@ -20,12 +22,8 @@ def matches_output(shown: str, output: str) -> bool:
     for line in shown.splitlines():
         pattern += r"(.*\n)*" if line == "..." else re.escape(line).replace("…", ".*") + r" *\n"
 
-    has_same_outcome = has_error(shown) == has_error(output)
-    return has_same_outcome and re.fullmatch(pattern, output) is not None
-
-
-def has_error(output: str) -> bool:
-    return any(line.startswith("suil: ") for line in output.splitlines())
+    hides_problem = bool(PROBLEM.search(output)) and not PROBLEM.search(shown)
+    return not hides_problem and re.fullmatch(pattern, output) is not None
 
 
 class RecipeReader:
@@ -99,5 +97,6 @@ class RecipeReader:
             ended = self.type_command(command)
             print(f"$ {command}", *ended.stdout.splitlines()[-6:], sep="\n", flush=True)
 
-            if not matches_output(shown, ended.stdout) or (ended.returncode != 0) != has_error(shown):
+            must_fail = bool(ERROR.search(shown))
+            if not matches_output(shown, ended.stdout) or (ended.returncode != 0) != must_fail:
                 raise SystemExit(f"{ended.stdout}`{command}` ended with {ended.returncode}; the page shows:\n{shown}")
