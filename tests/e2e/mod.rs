@@ -28,6 +28,7 @@ mod exact_undos;
 mod existing_settings;
 mod failed_workers;
 mod failing_commands;
+mod finished_changes;
 mod first_plans;
 mod first_server;
 mod foreseen_failures;

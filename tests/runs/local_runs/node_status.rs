@@ -1,5 +1,6 @@
 //! Tests the health that `suil status` reports.
 
+use super::local_fleet::LocalFleet;
 use crate::common::node_sandbox::NodeSandbox;
 use crate::common::test_key::{IDENTITY, RECIPIENT};
 use serde_json::{Value, json};
@@ -98,6 +99,25 @@ fn a_check_gets_the_present_facts_of_its_module_and_of_lookups() {
     sandbox.write_node_file("word", "bad");
     let status = sandbox.suil(&["status"]).expect(0).stdout;
     assert!(status.contains("`own` fails") && status.contains("`other` fails"), "{status}");
+}
+
+#[test]
+fn only_the_lookups_of_checks_log_in_to_other_nodes() {
+    let fleet = LocalFleet::new(2);
+    let checks = "def resources(config):\n    return [health_check('peer', run = 'test %s = n01' % config.peer)]\n";
+    fleet.sandbox.module("checks", "peer = t.string()", checks);
+
+    let look_up = |node: &str, more: &str| {
+        format!("!LOOKUP {{nodes: {node}, from: facts, field: suil.hostname, format: '{{node}}'{more}}}")
+    };
+    let (unused, used) = (look_up("n00", ""), look_up("n01", ", one: yes"));
+    let data =
+        format!("app:\n  text: one\n  peers: {unused}\nchecks:\n  peer: !VALUE vars.peer\nvars:\n  peer: {used}\n");
+    fleet.sandbox.write("data/roles/web.yaml", &format!("modules: [app, checks]\n{data}"));
+    fleet.add_node("w", "role: web");
+
+    fleet.suil("status --node w --detailed-exitcode").expect(0);
+    assert_eq!(fleet.take_logins(), ["n01", "w"]);
 }
 
 #[test]

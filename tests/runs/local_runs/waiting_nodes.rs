@@ -114,9 +114,7 @@ fn a_waiting_node_is_in_every_result_and_a_saved_plan_without_it_fails() {
     assert_eq!(fleet.sandbox.read_node_file("s"), "one of-a");
 }
 
-#[test]
-fn a_run_whose_second_round_is_declined_is_incomplete() {
-    let fleet = create_fleet();
+fn assert_declined_second_round_fails(fleet: &LocalFleet) {
     let line = format!("{} apply --node a s", fleet.sandbox.suil_path());
     let mut command = fleet.sandbox.command_of("script", &["--quiet", "--return", "--command", &line, "/dev/null"]);
     let mut child = command.stdin(Stdio::piped()).spawn().expect("script starts");
@@ -133,27 +131,89 @@ fn a_run_whose_second_round_is_declined_is_incomplete() {
     }
     output.read_to_end(&mut text).expect("output");
     assert_eq!(child.wait().expect("an end").code(), Some(3), "{}", String::from_utf8_lossy(&text));
+}
+
+#[test]
+fn a_run_whose_second_round_is_declined_is_incomplete() {
+    let fleet = create_fleet();
+    assert_declined_second_round_fails(&fleet);
 
     fleet.suil("apply --failed --confirm").expect(0);
     assert_eq!(Vec::from_iter(fleet.read_outcomes()), [("s".to_owned(), "done".to_owned())]);
 }
 
-/// Both nodes share the folder `shared`, as a replica shares the users of its primary.
+/// `after` puts `s` before `a`, whose command then changes the key that `s` has read.
+fn create_fleet_with_outdated_reader() -> LocalFleet {
+    const MAIN: &str = r#"
+def facts(config):
+    return {"key": read_file("@/key")}
+
+def resources(config):
+    return [command("rotate", run = "printf %s >@/key" % config.key, unless = "grep -qs %s @/key" % config.key)]
+"#;
+    let fleet = create_fleet();
+    fleet.sandbox.module("client", "key = t.string()", MAIN);
+    set_web(&fleet, "app: {text: one}\nclient: {key: old}");
+    apply_all(&fleet).expect(0);
+
+    set_web(&fleet, "after: [store]\napp: {text: one}\nclient: {key: new}");
+    fleet
+}
+
+#[test]
+fn a_saved_plan_that_outdates_a_reader_fails() {
+    let fleet = create_fleet_with_outdated_reader();
+    fleet.suil("plan --node * --out plan.json").expect(0);
+
+    let applied = fleet.suil("apply --plan plan.json --confirm").expect(1);
+    assert!(applied.stderr.contains("node `s` has outdated values"), "{applied:?}");
+
+    fleet.suil("apply --failed --confirm").expect(0);
+    assert_eq!(fleet.sandbox.read_node_file("s"), "one new");
+}
+
+#[test]
+fn a_declined_round_for_an_outdated_reader_fails() {
+    let fleet = create_fleet_with_outdated_reader();
+    assert_declined_second_round_fails(&fleet);
+    assert_eq!(fleet.sandbox.read_node_file("s"), "one old");
+}
+
+#[test]
+fn a_node_waits_for_the_target_of_a_link() {
+    const MAIN: &str = r#"
+def facts(config):
+    return {"key": read_file("@/link")}
+
+def resources(config):
+    return [file("@/key", content = config.key), link("@/link", target = "@/key")]
+"#;
+    let fleet = create_fleet();
+    fleet.sandbox.module("client", "key = t.string()", MAIN);
+    set_web(&fleet, "app: {text: one}\nclient: {key: old}");
+    apply_all(&fleet).expect(0);
+
+    set_web(&fleet, "app: {text: one}\nclient: {key: new}");
+    let planned = fleet.suil("plan --node *").expect(0).stdout;
+    assert!(planned.contains("waiting: s"), "{planned}");
+}
+
+/// Both nodes share some files, as a replica shares the users of its primary.
 #[test]
 fn a_node_that_has_done_a_part_of_its_plan_gets_the_rest() {
     const MAIN: &str = r#"
 def resources(config):
     own = "@/" + config.suil.node
     shared = [file("@/shared-" + name, content = name) for name in ["x", "y"]]
-    return [shared[0], file(own, content = "own"), shared[1], command("load", run = "echo >>%s-loads" % own, triggered_by = shared)]
+    return [shared[0], file(own, content = "own"), shared[1], command("seed", run = "echo >>@/seeds", triggered_by = shared)]
 "#;
     let fleet = LocalFleet::new(2);
     fleet.sandbox.module("app", "text = t.string()", MAIN);
     fleet.sandbox.write("data/roles/demo.yaml", "modules: [app]\nbatch: 1\napp: {text: one}\n");
 
     let applied = fleet.suil("apply --role demo --confirm").expect(0);
-    assert!(applied.stdout.ends_with("n00  done  4 operations\nn01  done  2 operations\n"), "{applied:?}");
-    assert_eq!([fleet.sandbox.read_node_file("n01"), fleet.sandbox.read_node_file("n01-loads")], ["own", "\n"]);
+    assert!(applied.stdout.ends_with("n00  done  4 operations\nn01  done  1 operation\n"), "{applied:?}");
+    assert_eq!([fleet.sandbox.read_node_file("n01"), fleet.sandbox.read_node_file("seeds")], ["own", "\n"]);
     fleet.suil("plan --role demo --detailed-exitcode").expect(0);
 
     fleet.suil("undo --node n01 --confirm").expect(0);
@@ -178,6 +238,96 @@ fn unselected_nodes_that_look_up_a_selected_one_are_named_if_they_have_changes()
     let applied = fleet.suil("apply --node b --confirm").expect(0);
     assert!(applied.stderr.contains("`d` and `s` look up `b` and have changes, but are not selected"), "{applied:?}");
     assert_eq!(fleet.sandbox.read_node_file("d"), "one a");
+}
+
+#[test]
+fn a_reader_is_named_although_its_required_lookup_has_no_value_yet() {
+    let fleet = create_fleet();
+    let store = fleet.sandbox.read("data/roles/store.yaml");
+    fleet.sandbox.write("data/roles/store.yaml", &store.replace(", required: no", ""));
+    apply_all(&fleet).expect(0);
+
+    std::fs::remove_file(fleet.sandbox.node().join("key-a")).expect("a key");
+    fleet.suil("facts --node a").expect(0);
+    set_web(&fleet, "app: {text: one}\nclient: {key: new-}");
+    let applied = fleet.suil("apply --node a --confirm").expect(0);
+    assert!(applied.stderr.contains("`s` looks up `a` and has changes, but is not selected"), "{applied:?}");
+}
+
+/// `d` looks up the web nodes through `vars` in the module `app`. The module `vault` has no lookup.
+fn create_fleet_with_reader(app_secret: &str, vault_secret: &str) -> LocalFleet {
+    const APP: &str =
+        "def resources(config):\n    return [file('@/' + config.suil.node, content = ' '.join(config.peers))]\n";
+    let fleet = LocalFleet::new(0);
+    let store =
+        format!("[sh, -c, 'echo asked >>{}/store; echo Canary-7k3z', '{{key}}']", fleet.sandbox.node().display());
+    fleet.sandbox.write("data/common.yaml", &format!("deployment: {{sudo: false}}\nsecret_stores:\n  own: {store}\n"));
+
+    let key = "key = t.secret(optional = True)";
+    fleet.sandbox.module("app", &format!("peers = t.list(t.string(), default = []), {key}"), APP);
+    fleet.sandbox.module("vault", key, "def resources(config):\n    return []\n");
+    fleet.sandbox.write("data/roles/web.yaml", "modules: [app]\n");
+
+    let lookup = "!LOOKUP {role: web, from: facts, field: suil.hostname, format: '{node}'}";
+    let data = format!(
+        "app:\n  peers: !VALUE vars.peers\n  {app_secret}\nvault:\n  {vault_secret}\nvars:\n  peers: {lookup}\n"
+    );
+    fleet.sandbox.write("data/roles/db.yaml", &format!("modules: [app, vault]\n{data}"));
+    fleet.add_node("d", "role: db");
+    fleet.add_node("a", "role: web");
+    fleet
+}
+
+const STORED_SECRET: &str = "key: !SECRET_FROM {store: own, key: db}";
+const UNCHECKED: &str = "`d` looks up `a` and may have changes, but is not selected and was not checked";
+
+#[test]
+fn no_secret_store_is_asked_for_an_unselected_reader() {
+    for (app_secret, warning) in [("", "`d` looks up `a` and has changes"), (STORED_SECRET, UNCHECKED)] {
+        let fleet = create_fleet_with_reader(app_secret, STORED_SECRET);
+        let planned = fleet.suil("plan --node a --out plan.json").expect(0);
+        assert!(planned.stderr.contains(warning), "{planned:?}");
+        assert_eq!(fleet.sandbox.read_node_file("store"), "none");
+    }
+}
+
+#[test]
+fn unselected_readers_are_left_alone_with_stored_facts_and_saved_plans() {
+    let fleet = create_fleet_with_reader("", STORED_SECRET);
+    fleet.suil("plan --node a --out plan.json").expect(0);
+    assert!(fleet.take_logins().contains(&"d".to_owned()));
+
+    let planned = fleet.suil("plan --node a --facts stored").expect(0);
+    assert!(planned.stderr.contains(UNCHECKED), "{planned:?}");
+    assert!(!fleet.take_logins().contains(&"d".to_owned()));
+
+    let applied = fleet.suil("apply --plan plan.json --confirm").expect(0);
+    assert!(!applied.stderr.contains("not selected"), "{applied:?}");
+}
+
+#[test]
+fn a_silent_reader_does_not_hold_up_the_plan() {
+    let fleet = create_fleet_with_reader("", STORED_SECRET);
+    fleet.sandbox.write_node_file("mute-d", "");
+
+    let started = std::time::Instant::now();
+    let planned = fleet.suil("plan --node a").expect(0);
+    assert!(planned.stderr.contains(UNCHECKED) && started.elapsed().as_secs() < 25, "{planned:?}");
+}
+
+#[test]
+fn a_reader_in_another_environment_is_left_alone() {
+    let fleet = LocalFleet::new(2);
+    let common = fleet.sandbox.read("data/common.yaml");
+    fleet.sandbox.write("data/common.yaml", &format!("{common}environments: site\n"));
+    let lookup = "!LOOKUP {role: demo, field: app.text, environment: all}";
+    fleet.sandbox.write("data/roles/db.yaml", &format!("modules: [app]\napp:\n  text: one\n  peers: {lookup}\n"));
+    fleet.add_node("near", "role: db\nsite: berlin");
+    fleet.add_node("far", "role: db\nsite: paris");
+
+    let planned = fleet.suil("plan --node n00").expect(0);
+    assert!(planned.stderr.contains("`near` looks up `n00` and has changes"), "{planned:?}");
+    assert!(!fleet.take_logins().contains(&"far".to_owned()));
 }
 
 /// A login changes the folder of the lock, as the hook does here.

@@ -19,6 +19,7 @@ mod node_values;
 mod own_value;
 mod shell_code;
 mod template_lookups;
+mod used_lookups;
 mod workspace_file;
 
 pub use fact_sources::{FactSource, warn_of_failed_sources, warn_of_stored_facts, warn_of_unread_facts};
@@ -30,6 +31,7 @@ pub use lookup_result::LookupResult;
 pub(super) use lookup_selector::LookupSelector;
 pub use node_values::OwnData;
 pub use template_lookups::{TemplateAnswer, TemplateLookups};
+pub use used_lookups::UsedLookups;
 
 pub(super) use fact_path::find_fact;
 

@@ -87,8 +87,8 @@ pub use hierarchy::Hierarchy;
 pub use jinja_in_data::UnreplacedVariable;
 pub use layer_pattern::LayerPattern;
 pub use lookup::{
-    FactSource, LookupResult, SecretOpener, TemplateAnswer, TemplateLookups, join_names, warn_of_failed_sources,
-    warn_of_stored_facts,
+    FactSource, LookupResult, SecretOpener, TemplateAnswer, TemplateLookups, UsedLookups, join_names,
+    warn_of_failed_sources, warn_of_stored_facts,
 };
 pub use lookup_sources::add_lookup_sources;
 pub use module_graph::ModuleGraph;

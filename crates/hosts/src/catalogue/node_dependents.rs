@@ -157,7 +157,7 @@ impl NodeDependents {
         self.link_witnesses(changed, &witnesses)
     }
 
-    /// The other nodes whose lookups read one of the `providers`, by name, each with such a provider.
+    /// The other nodes whose lookups read one of the `providers` in their own environment, by name, each with such a provider.
     pub fn list_readers(&self, providers: &[&str]) -> Vec<(&NodeEntry, &str)> {
         let providers: BTreeMap<&str, &NodeEntry> =
             providers.iter().filter_map(|node| self.find_entry(node)).map(|entry| (&*entry.name, entry)).collect_map();
@@ -167,11 +167,16 @@ impl NodeDependents {
             // A fact that does not exist yet gives no value.
             let of_facts = answer.list_source_nodes().filter_map(|node| providers.get(node));
             let of_values = providers.values().filter(|entry| !answer.range_of_node(entry.number).is_empty());
-            let Some(provider) = of_values.chain(of_facts).copied().next() else { continue };
+            let mut by_environment = BTreeMap::new();
+            for provider in of_values.chain(of_facts).copied() {
+                by_environment.entry(&provider.environment).or_insert(&*provider.name);
+            }
 
             for reader in readers {
-                let known = found.entry(*reader).or_insert(&provider.name);
-                *known = (*known).min(&*provider.name);
+                let provider = self.entries.get(*reader).and_then(|entry| by_environment.get(&entry.environment));
+                let Some(&provider) = provider else { continue };
+                let known = found.entry(*reader).or_insert(provider);
+                *known = (*known).min(provider);
             }
         }
 

@@ -160,6 +160,15 @@ impl Module {
         })
     }
 
+    /// False if neither its code nor the files that it loads have this word.
+    pub fn may_mention(&self, word: &str) -> bool {
+        match self.inner.program() {
+            Ok(Some(program)) => program.sources.has_text(word),
+            Ok(None) => false,
+            Err(_) => true,
+        }
+    }
+
     /// True if the module has `code/main.star`.
     pub fn has_code(&self) -> Result<bool> {
         Ok(self.inner.files.read(MAIN)?.is_some())

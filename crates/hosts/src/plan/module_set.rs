@@ -123,6 +123,26 @@ impl ModuleSet {
         self.declare_without_secrets(entry, module, ssh_user).map_or(true, |resources| is_wanted(&resources))
     }
 
+    /// False if the module declares none of these kinds of resources on the node, whatever its lookups find.
+    pub fn may_declare_kind(&self, entry: &NodeEntry, name: &str, kinds: &[&str]) -> bool {
+        let Some(module) = self.get(name) else { return false };
+        let is_in_data = module.has_resource_data() && entry.may_list_kind(name, kinds);
+        is_in_data || name != library::RESOURCES_MODULE && kinds.iter().any(|kind| module.may_mention(kind))
+    }
+
+    /// The top-level keys of a node's data that the module gets.
+    pub fn list_data_keys(&self, entry: &NodeEntry, name: &str) -> Vec<String> {
+        let mut keys = vec![name.to_owned()];
+        let Some(module) = self.get(name) else { return keys };
+        keys.extend(module.list_read_modules().iter().filter(|other| entry.modules.contains(*other)).cloned());
+
+        let data = module.select_data(|key| entry.slice(key));
+        if module.has_resource_data() && data.is_some_and(|data| data.get(library::VARS_KEY).is_some()) {
+            keys.push(library::VARS_KEY.to_owned());
+        }
+        keys
+    }
+
     /// The resources of a module, with a placeholder for each secret. This needs neither a key nor a secret store.
     pub fn declare_without_secrets(
         &self,

@@ -10,7 +10,7 @@ use crate::node::{NodeFailure, NodeSession};
 use crate::plan::health::{
     AnswerPace, CheckOrigin, ExpectedUnits, HealthAnswers, HealthChecks, HealthSurvey, is_turned_off,
 };
-use crate::plan::{DesiredState, ModuleFilter, OutputFilter, Resource, ResourceId, find_health_settings};
+use crate::plan::{DesiredState, ModuleFilter, ModuleSet, OutputFilter, Resource, ResourceId, find_health_settings};
 use std::sync::Arc;
 use suil_base::core::{Problem, Problems};
 
@@ -26,6 +26,14 @@ pub(super) async fn read_status(runner: HostRunner, mut session: NodeSession) ->
 
     session.close().await;
     status
+}
+
+/// True if the status needs the present values of the module's lookups: for a health check, or to know its services at all.
+pub(super) fn needs_lookups(modules: &ModuleSet, entry: &NodeEntry, module: &str) -> bool {
+    let awaits_facts = || modules.list_data_keys(entry, module).iter().any(|key| entry.awaits_facts(key));
+
+    modules.may_declare_kind(entry, module, &["health_check"])
+        || modules.may_declare_kind(entry, module, &["service", "timer", "container"]) && awaits_facts()
 }
 
 /// What the modules of a node declare.
@@ -124,6 +132,15 @@ impl ModuleEvaluation {
     fn evaluate(&self, runner: &HostRunner) -> Result<EvaluatedModule, Problems> {
         let ModuleEvaluation { entry, module, user } = self;
         let modules = &runner.context.modules;
+
+        // Its lookups were not read, and it may fail without them.
+        if let Some(code) = modules.get(module)
+            && entry.find_used_lookups(&modules.list_data_keys(entry, module)).has_unread_facts()
+            && !needs_lookups(modules, entry, module)
+        {
+            let resources = modules.declare_without_secrets(entry, code, user).unwrap_or_default();
+            return Ok(EvaluatedModule::WithoutChecks(resources));
+        }
 
         let has_no_check = |resources: &Vec<Arc<dyn Resource>>| {
             resources.iter().all(|resource| find_health_settings(&**resource).is_none())

@@ -62,6 +62,11 @@ impl Vault {
         Vault { fetcher: Some(Box::new(fetcher)), ..self }
     }
 
+    /// A vault with the same keys that asks no store, and shares neither its secrets nor its mask with this vault.
+    pub fn to_separate_vault(&self) -> Vault {
+        Vault { is_partial: self.is_partial, ..Vault::new(self.keys.clone(), Mask::new()) }
+    }
+
     /// False if this secret needs a key or a store, and the vault has none.
     pub fn can_reveal(&self, cipher: &Ciphertext) -> bool {
         match (&cipher.stored, cipher.parts.as_slice()) {

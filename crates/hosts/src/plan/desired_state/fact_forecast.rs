@@ -10,6 +10,9 @@ use suil_base::core::PlainValue;
 /// The files in a home that `modules/lib/scripts/read-public-key.sh` reads.
 const PUBLIC_KEY_FILES: [&str; 3] = [".ssh/id_ed25519.pub", ".ssh/id_ecdsa.pub", ".ssh/id_rsa.pub"];
 
+/// The largest number of links that Linux follows in one path.
+const MOST_LINKS: usize = 40;
+
 /// What a plan does to a fact.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub enum FactOutlook {
@@ -44,10 +47,18 @@ impl DesiredState {
         }
 
         let mut forecast = FactForecast { others: FactOutlook::MayChange, ..FactForecast::default() };
+        let links = self.list_links();
         for module in &self.parts {
             for fact in &module.declared {
                 let is_missing = matches!(fact.read(facts), Ok(PlainValue::Null));
-                let outlook = self.find_origin(fact, facts).predict(&plan.operations, is_missing);
+                let origin = self.find_origin(fact, facts);
+                let mut outlook = origin.predict(&plan.operations, is_missing);
+
+                if let FactOrigin::Path(path) = origin {
+                    for target in follow_links(path, &links) {
+                        outlook = outlook.max(FactOrigin::Path(&target).predict(&plan.operations, is_missing));
+                    }
+                }
                 forecast.declared.push((format!("{}.{}", module.name, fact.name), outlook));
             }
         }
@@ -56,6 +67,14 @@ impl DesiredState {
         forecast.modules_without_collector =
             self.parts.iter().filter(lacks_collector).map(|one| one.name.clone()).collect();
         forecast
+    }
+
+    /// The path and the target of each declared link.
+    fn list_links(&self) -> Vec<(String, String)> {
+        let links = self.resources().filter(|resource| resource.kind() == "link");
+        links
+            .filter_map(|link| Some((link.name().to_owned(), link.wanted().get("target")?.as_str()?.to_owned())))
+            .collect()
     }
 
     fn find_origin<'a>(&self, fact: &'a DeclaredFact, facts: &Facts) -> FactOrigin<'a> {
@@ -110,7 +129,8 @@ impl FactOrigin<'_> {
                 (predict_path(operation, path), !only_writes_paths || change.service.is_some())
             }
             FactOrigin::PublicKey { user, .. } if operation.resources.contains(user) => {
-                let keeps_key = !is_missing && change.verb == OperationVerb::Change && !change.diff.has("home");
+                let affects_key = change.diff.has("home") || change.diff.has("ssh_key");
+                let keeps_key = !is_missing && change.verb == OperationVerb::Change && !affects_key;
                 return if keeps_key { FactOutlook::Stays } else { FactOutlook::Changes };
             }
             // Neither packages, services nor the scripts of stock modules replace a user's key.
@@ -122,6 +142,26 @@ impl FactOrigin<'_> {
         };
         if has_side_effects { outlook.max(FactOutlook::MayChange) } else { outlook }
     }
+}
+
+/// The other names that `path` has through `links`, which may also stand for folders above it.
+fn follow_links(path: &str, links: &[(String, String)]) -> Vec<String> {
+    let follow = |path: &String| {
+        let (link, target) = links.iter().find(|(link, _)| link == path || is_below(path, link))?;
+        let folder = if target.starts_with('/') { "" } else { link.rsplit_once('/')?.0 };
+
+        let mut parts = Vec::new();
+        for part in [folder, target.as_str(), path.strip_prefix(link.as_str())?].iter().flat_map(|text| text.split('/'))
+        {
+            match part {
+                "" | "." => {}
+                ".." => parts.truncate(parts.len().saturating_sub(1)),
+                name => parts.push(name),
+            }
+        }
+        Some(format!("/{}", parts.join("/")))
+    };
+    std::iter::successors(Some(path.to_owned()), follow).skip(1).take(MOST_LINKS).collect()
 }
 
 /// An operation on a folder above the path may be a mount, a link or a removal, and one below it may create it.
@@ -182,10 +222,23 @@ mod tests {
     fn a_key_changes_with_its_home_and_if_it_is_missing() {
         let mut moved = change("user root");
         moved.change.diff = ResourceDiff::of("home", Some("/root"), Some("/srv/root"));
+        let mut generated = change("user root");
+        generated.change.diff = ResourceDiff::of("ssh_key", Some("none"), Some("made on the node"));
 
         assert_eq!(key_of_root().predict(&[moved], false), Changes);
+        assert_eq!(key_of_root().predict(&[generated], false), Changes);
         assert_eq!(key_of_root().predict(&[change("user root")], true), Changes);
         assert_eq!(key_of_root().predict(&[change("file /etc/motd")], true), MayChange);
+    }
+
+    #[test]
+    fn a_path_is_followed_through_declared_links() {
+        let links = [("/etc/token", "../srv/current/token"), ("/srv/current", "/srv/v2"), ("/loop", "loop")];
+        let links = links.map(|(link, target)| (link.to_owned(), target.to_owned()));
+
+        assert_eq!(follow_links("/etc/token", &links), ["/srv/current/token", "/srv/v2/token"]);
+        assert!(follow_links("/etc/tokens", &links).is_empty());
+        assert_eq!(follow_links("/loop", &links).len(), MOST_LINKS);
     }
 
     #[test]

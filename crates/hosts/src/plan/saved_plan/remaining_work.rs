@@ -8,7 +8,8 @@ use std::collections::{BTreeSet, HashSet};
 /// Returns the ids of the `approved` operations that are no longer needed, or `None` if the node needs anything that was not
 /// approved. `was` describes the approved operations, and `is` the operations that the node needs now.
 ///
-/// A restart is still needed if its cause is done, unless suil did that: `by_other_run`.
+/// A restart is still needed if its cause is done, unless suil did that: `by_other_run`. A triggered command is not, because
+/// the node that did its cause has run it too.
 pub fn find_finished_operations(
     approved: &[Operation],
     (was, is): (&[SavedOperation], &[SavedOperation]),
@@ -28,7 +29,7 @@ pub fn find_finished_operations(
         if operation.triggered_by.iter().any(|cause| remaining_causes.contains(cause)) {
             return None;
         }
-        if by_other_run || !is_reaction(operation) {
+        if by_other_run || !is_service_reaction(operation) {
             finished.insert(operation.id);
         }
     }
@@ -42,8 +43,12 @@ fn is_same_work(approved: &Operation, was: &SavedOperation, is: &SavedOperation)
 }
 
 /// No fact of the node shows whether such an operation has run.
-fn is_reaction(operation: &Operation) -> bool {
-    operation.change.verb == OperationVerb::Run && !operation.triggered_by.is_empty() && !operation.is_pending
+fn is_service_reaction(operation: &Operation) -> bool {
+    let is_reaction =
+        operation.change.verb == OperationVerb::Run && !operation.triggered_by.is_empty() && !operation.is_pending;
+    let has_unit = |id: &ResourceId| !id.footprint().units.is_empty();
+
+    is_reaction && (operation.change.service.is_some() || operation.resources.iter().any(has_unit))
 }
 
 #[cfg(test)]
@@ -51,14 +56,18 @@ mod tests {
     use super::*;
     use suil_base::core::{Mask, PlainValue};
 
-    /// `a b r<ab` has two changes, and a reaction to both.
+    /// `a b r<ab` has two changes, and a restart after both. `x` is a command.
     fn build_plan(text: &str) -> (Vec<Operation>, Vec<SavedOperation>) {
+        let to_id = |name: &str| match name {
+            "r" | "s" => ResourceId::new("service", name),
+            "x" => ResourceId::new("command", name),
+            _ => ResourceId::new("file", name),
+        };
         let mut operations = Vec::new();
         for (word, id) in text.split_whitespace().zip(1..) {
             let (name, causes) = word.split_once('<').unwrap_or((word, ""));
-            let triggered_by = causes.chars().map(|cause| ResourceId::new("file", &cause.to_string())).collect();
-            let mut operation =
-                Operation { id, resources: vec![ResourceId::new("file", name)], triggered_by, ..Operation::default() };
+            let triggered_by = causes.chars().map(|cause| to_id(&cause.to_string())).collect();
+            let mut operation = Operation { id, resources: vec![to_id(name)], triggered_by, ..Operation::default() };
             operation.change.verb = if causes.is_empty() { OperationVerb::Change } else { OperationVerb::Run };
             operations.push(operation);
         }
@@ -70,7 +79,7 @@ mod tests {
 
     #[test]
     fn a_node_gets_the_rest_and_nothing_new() {
-        let cases: [(&str, &str, bool, Option<&[usize]>); 11] = [
+        let cases: [(&str, &str, bool, Option<&[usize]>); 14] = [
             ("a b c", "a b c", false, Some(&[])),
             ("a b c", "b", false, Some(&[1, 3])),
             ("a b c", "", false, Some(&[1, 2, 3])),
@@ -80,6 +89,9 @@ mod tests {
             ("a b r<ab", "b r<b", false, Some(&[1])),
             ("a r<a s<r", "", false, Some(&[1])),
             ("a r<a s<r", "", true, Some(&[1, 2, 3])),
+            ("a x<a", "", false, Some(&[1, 2])),
+            ("a r<a x<r", "", false, Some(&[1, 3])),
+            ("a b x<ab", "b x<b", false, Some(&[1])),
             ("a r<a", "a", false, None),
             ("a b", "b r<b", false, None),
         ];

@@ -172,22 +172,22 @@ impl ApplyRound<'_> {
         }
     }
 
-    /// A run that leaves out a waiting node has not succeeded.
+    /// A run that leaves out a later round has not succeeded: a node has waited for it, or has outdated values.
     fn explain_declined_round(&self) -> Option<Problem> {
-        let mut outcomes = self.finished.outcomes().values();
-        if self.driver.cancellation.is_requested()
-            || !outcomes.any(|outcome| matches!(outcome, NodeOutcome::Waiting { .. }))
-        {
+        if self.driver.cancellation.is_requested() || self.driver.round == 1 {
             return None;
         }
 
-        let mut advice = Advice::for_unfinished_nodes().repeat_after("run ").text(" to continue");
-        advice.set_original(&self.driver.options.original);
-        Some(
-            Problem::new("the run is incomplete: the nodes that have waited were not applied")
-                .kind(ProblemKind::Refused)
-                .advise(advice),
-        )
+        let mut outcomes = self.finished.outcomes().values();
+        let problem = if outcomes.any(|outcome| matches!(outcome, NodeOutcome::Waiting { .. })) {
+            let mut advice = Advice::for_unfinished_nodes().repeat_after("run ").text(" to continue");
+            advice.set_original(&self.driver.options.original);
+            Problem::new("the run is incomplete: the nodes that have waited were not applied").advise(advice)
+        } else {
+            Problem::new("the run is incomplete: the changes that follow from its earlier round were not applied")
+                .help("apply these nodes again to continue")
+        };
+        Some(problem.kind(ProblemKind::Refused))
     }
 
     /// Also returns the index of all nodes, if the round changes a machine.
@@ -254,14 +254,16 @@ impl ApplyRound<'_> {
 
     /// The plan is right without this advice, so a failure to find it is only a warning too.
     fn warn_of_unselected_readers(&self, round: &PlannedRound, dependents: Option<NodeDependents>) -> Problems {
-        let Some(dependents) = dependents else { return Problems::new() };
+        // The user has seen the advice when the plan was saved, or in the first round.
+        let is_first_plan = self.request.saved.is_none() && self.driver.round == 1;
+        let Some(dependents) = dependents.filter(|_| is_first_plan) else { return Problems::new() };
         let is_selected = |node: &str| self.is_in_run(round, node) || self.request.nodes_of_other_shards.contains(node);
 
         let found = self.driver.with_runner(async |runner| {
             runner.warn_of_unselected_readers(&round.planned_run, &dependents, &is_selected).await
         });
         match found {
-            Ok(warning) => Problems::from_iter(warning),
+            Ok(warnings) => warnings,
             Err(problems) => problems.into_iter().map(|problem| problem.kind(ProblemKind::Warning)).collect(),
         }
     }
@@ -339,6 +341,7 @@ impl ApplyRound<'_> {
             planned_run.plan.nodes.iter().any(NodePlan::changes_machine).then(|| recorder.to_record().id);
         let with_layers = layer_runner::find_nodes_with_layers(&planned_run.plan);
         let states = has_operations.then(|| PlannedStates::new(&planned_run));
+        let readers = list_readers_of_changing_nodes(&catalogue, &planned_run);
         let note_updates = NoteUpdates::new(context, &planned_run);
         let HostRunResult { mut outcomes, mut problems } = driver.apply_plan(planned_run, recorder, None);
         note_updates.store_applied(&outcomes);
@@ -378,6 +381,7 @@ impl ApplyRound<'_> {
             layers,
             unplanned_layers: layer_runner::list_unplanned_layers(context, &with_layers),
             outdated: outdated.unwrap_or_default(),
+            readers,
             has_operations,
             is_halted,
             halted_nodes,
@@ -457,4 +461,12 @@ impl ApplyRound<'_> {
         self.driver.finish_record(recorder, &all, self.frontend.choose_exit_code(self.driver, result));
         result.problems.extend(self.frontend.write_reports(recorder).err());
     }
+}
+
+fn list_readers_of_changing_nodes(catalogue: &Catalogue, planned_run: &PlannedRun) -> BTreeSet<String> {
+    let is_changing = |node: &str| planned_run.find_node(node).is_some_and(|(_, plan)| !plan.operations.is_empty());
+    let readers = catalogue.entries.iter().filter(|entry| {
+        entry.list_looked_up_facts().flatten().any(|fact| fact.node != entry.name && is_changing(&fact.node))
+    });
+    readers.map(|entry| entry.name.to_string()).collect()
 }

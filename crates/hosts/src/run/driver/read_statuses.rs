@@ -2,12 +2,12 @@
 
 use super::fact_reader::FactReader;
 use super::{HostDriver, SelectedTargets};
-use crate::catalogue::{Catalogue, FactSource, NodeSelection};
+use crate::catalogue::{Catalogue, FactSource, NodeEntry, NodeSelection};
 use crate::run::for_each_node::NodeResult;
 use crate::run::history::node_status::NodeStatus;
 use crate::run::rounds::RoundSchedule;
-use crate::run::status_reader::read_status;
-use std::collections::BTreeSet;
+use crate::run::status_reader::{needs_lookups, read_status};
+use std::collections::{BTreeSet, HashSet};
 use suil_base::core::Result;
 
 impl HostDriver {
@@ -31,14 +31,32 @@ impl HostDriver {
 
         // A fact may decide which other facts are needed.
         while let Ok((catalogue, _)) = Catalogue::build_valid(workspace, &selection) {
+            let used = self.list_facts_of_checks(&catalogue.entries);
             let mut needed = FactSource::list_needed_probes(workspace, &catalogue.entries);
-            needed.extend(FactSource::list_needed(&catalogue.entries).cloned());
+            needed.extend(used.iter().copied().cloned());
 
             if self.cancellation.is_requested() || !reader.read_awaited(needed, &RoundSchedule::default())? {
-                reader.warn_of_failed_sources(FactSource::list_needed(&catalogue.entries));
+                reader.warn_of_failed_sources(used.into_iter());
                 break;
             }
         }
         Ok(())
+    }
+
+    /// The nodes' own facts, and the facts that their health checks may look up.
+    fn list_facts_of_checks<'a>(&self, entries: &'a [NodeEntry]) -> Vec<&'a FactSource> {
+        let modules = &self.context.modules;
+        let mut facts = Vec::from_iter(FactSource::list_own(entries));
+        let mut seen = HashSet::new();
+
+        for entry in entries.iter().filter(|entry| entry.list_looked_up_facts().flatten().next().is_some()) {
+            let applied = entry.modules.iter().filter(|module| !modules.stays_with_ansible(module));
+            let checking = applied.filter(|module| needs_lookups(modules, entry, module));
+            let keys = Vec::from_iter(checking.flat_map(|module| modules.list_data_keys(entry, module)));
+
+            let lookups = entry.find_used_lookups(&keys);
+            facts.extend(lookups.list_facts().filter(|shared| seen.insert(shared.as_ptr())).flatten());
+        }
+        facts
     }
 }

@@ -33,6 +33,8 @@ pub struct AppliedRound {
     pub unplanned_layers: Vec<NodeLayerId>,
     /// The nodes whose plans have used facts that the round has changed.
     pub outdated: Vec<String>,
+    /// The nodes that look up facts of another node which has operations in the round.
+    pub readers: BTreeSet<String>,
     pub has_operations: bool,
     /// True after Ctrl-C, or after too many failures in every environment.
     pub is_halted: bool,
@@ -88,7 +90,13 @@ impl FinishedRounds {
         );
         let outdated = round.outdated.into_iter().filter(goes_on);
         if round.is_last {
-            let warnings = outdated.map(warn_of_changed_facts).chain(nodes.into_iter().map(warn_of_unplanned_layers));
+            let (readers, others): (Vec<String>, Vec<String>) = outdated.partition(|node| round.readers.contains(node));
+            for node in readers {
+                add_problem(&mut outcomes, &node, explain_outdated_reader(&node));
+            }
+
+            let warnings =
+                others.into_iter().map(warn_of_changed_facts).chain(nodes.into_iter().map(warn_of_unplanned_layers));
             return NextRound {
                 nodes: Vec::new(),
                 outcomes: outcomes.into_iter().collect(),
@@ -185,6 +193,11 @@ fn add_problem(outcomes: &mut BTreeMap<String, NodeOutcome>, node: &str, problem
 fn explain_endless_changes(node: &str, plans: usize) -> Problem {
     Problem::new(format!("node `{node}`: its facts still change after {plans} plans"))
         .help("no resource may depend on a fact that changes by itself, or that the same resource changes")
+}
+
+fn explain_outdated_reader(node: &str) -> Problem {
+    Problem::new(format!("node `{node}` has outdated values: this run has changed facts that its plan has used"))
+        .advise(Advice::for_node(node).command(NextCommand::Repeat).text(" plans it with the new facts"))
 }
 
 fn warn_of_changed_facts(node: String) -> Problem {

@@ -77,14 +77,40 @@ impl PendingTriggers {
             self.unselected.push(listener);
         }
         self.added.clear();
+        self.add_reactions(node_run, operation, &mut update);
+        update
+    }
+
+    fn add_reactions(&mut self, node_run: &NodeRun<'_>, operation: &Operation, update: &mut MemoryUpdate) {
+        let mask = node_run.runner.context.vault.mask();
         for later in node_run.index.list_reactions(operation) {
+            // It will be skipped, so the next run must not perform it either.
+            if node_run.finished_meanwhile.contains(&later.id) {
+                continue;
+            }
+
             let Some(trigger) = self.find_new_trigger(operation, later).map(|new| new.masked(mask)) else { continue };
             update.add_trigger(&later.module, &later.resource(), &trigger);
             if self.debts.entry(later.module.clone()).or_default().insert(later.resource(), trigger).is_none() {
                 self.added.push((later.module.clone(), later.resource()));
             }
         }
-        update
+    }
+
+    /// Records the triggers of the operations that were done after the plan was made. No later plan would have these operations.
+    pub async fn add_finished_work(&mut self, node_run: &mut NodeRun<'_>) {
+        let mut update = MemoryUpdate::default();
+        for operation in node_run.finished_meanwhile.iter().filter_map(|id| node_run.plan.find_operation(*id)) {
+            self.add_reactions(node_run, operation, &mut update);
+        }
+        self.added.clear();
+
+        if !update.is_empty() {
+            // If the connection is lost, the first operation reports that.
+            let title = "recording the triggers of finished changes";
+            let limit = node_run.runner.options.operation_limit;
+            let _ = node_run.planned_node.session.run(title, &update.to_script(&node_run.plan.node), limit).await;
+        }
     }
 
     /// True if `operation` requests a trigger that is not pending yet.

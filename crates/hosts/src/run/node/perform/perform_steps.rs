@@ -92,6 +92,10 @@ impl<'a> NodeRun<'a> {
         open: &mut OpenSteps<'a>,
     ) -> Result<(), AccessLoss> {
         self.open_journal().await;
+        if progress.last == 0 {
+            progress.pending.add_finished_work(self).await;
+        }
+
         let sequence = StepSequence::build(self, progress);
         let Some(&(first, _)) = sequence.steps.first() else {
             self.skip_needless_operations(progress);
@@ -129,14 +133,18 @@ impl<'a> NodeRun<'a> {
         Ok(())
     }
 
-    /// Skips the next operation, or all of the next ones whose work is done. What they trigger is still performed.
+    /// Skips the next operation, or all of the next ones whose work is done. The restarts that they trigger are still performed.
     fn skip_needless_operations(&mut self, progress: &mut NodeProgress<'a>) {
         let rest = progress.rest(self.plan);
         let finished = rest.iter().take_while(|operation| self.finished_meanwhile.contains(&operation.id)).count();
 
         for operation in rest.iter().take(finished.max(1)) {
             if finished > 0 {
-                self.skip_operation(operation, "it was done after the plan was made");
+                let reason = match operation.triggered_by.as_slice() {
+                    [] => "it was done after the plan was made",
+                    _ => "its triggers were done after the plan was made",
+                };
+                self.skip_operation(operation, reason);
                 progress.pending.complete(operation);
             } else {
                 self.skip_operation(operation, "its triggers did not change");
