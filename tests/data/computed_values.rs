@@ -127,12 +127,29 @@ fn a_secret_passes_through_and_cannot_steer() {
     assert_eq!(sandbox.read_node_file("url"), format!("db://{SECRET}/{SECRET}"));
     assert_eq!(sandbox.read_node_file("copy"), SECRET);
 
-    for code in ["'a' if vars.key == 'x' else 'b'", "str(len('' + vars.key))", "('' + vars.key).upper()", "vars.key[0]"]
-    {
+    for code in [
+        "'a' if vars.key == 'x' else 'b'",
+        "str(len('' + vars.key))",
+        "('' + vars.key).upper()",
+        "vars.key[0]",
+        "('' + vars.key).replace('touch', '')",
+        "str(('' + vars.key).startswith('can'))",
+        "str('touch' in '' + vars.key)",
+    ] {
         let refusal =
             create(&format!("  file @/a:\n    content: !CODE |\n      {code}\n")).suil(&["validate"]).expect(1);
         assert_says(&refusal, &["`!CODE`", "secret", "!ary $("]);
     }
+}
+
+#[test]
+fn a_number_is_in_a_list_that_has_it_as_a_text() {
+    let code = "str([vars.release in ['11', '12'], vars.release not in ('12',), 13 in ['12'], 'release' in vars])";
+    let sandbox = create_sandbox(&format!(
+        "vars: {{release: 12}}\nresources:\n  file @/a:\n    content: !CODE |\n      {code}\n"
+    ));
+    sandbox.apply(&["--confirm"]).expect(0);
+    assert_eq!(sandbox.read_node_file("a"), "[True, False, False, True]");
 }
 
 #[test]

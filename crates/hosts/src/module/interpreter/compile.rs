@@ -42,6 +42,8 @@ pub(super) struct StarlarkLanguage {
     pub globals: Globals,
     /// The operators that become calls of functions, in addition to [`OPERATORS`].
     pub further_operators: &'static [(&'static str, &'static str)],
+    /// The methods whose owner is checked by the global function `__suil_readable`.
+    pub reading_methods: &'static [&'static str],
 }
 
 /// The global names that all code has.
@@ -80,7 +82,7 @@ static MODULE_LANGUAGE: LazyLock<StarlarkLanguage> = LazyLock::new(|| {
     super::todo_calls::add_todo_function(&mut builder);
     deploy::add_deploy_functions(&mut builder);
     super::fact_functions::add_fact_functions(&mut builder);
-    StarlarkLanguage { globals: builder.build(), further_operators: &[] }
+    StarlarkLanguage { globals: builder.build(), further_operators: &[], reading_methods: &[] }
 });
 
 pub(super) fn build_dialect() -> Dialect {
@@ -171,7 +173,7 @@ impl StarlarkLoader<'_> {
         let dialect = build_dialect();
         let written = AstModule::parse(&shown, text.to_owned(), &dialect).map_err(failed)?;
         self.sources.add_todos(&shown, super::todo_calls::find_todo_calls(&written, file));
-        let (guarded, added) = add_size_guards(&written, text);
+        let (guarded, added) = add_size_guards(&written, text, self.language.reading_methods);
         self.sources.add_columns(&shown, added);
         let mut ast = AstModule::parse(&shown, guarded, &dialect).map_err(failed)?;
         let operators = OPERATORS.iter().chain(self.language.further_operators);

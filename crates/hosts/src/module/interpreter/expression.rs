@@ -38,8 +38,12 @@ static DATA_LANGUAGE: LazyLock<StarlarkLanguage> = LazyLock::new(|| {
     for kind in crate::module::resource_data::list_data_kinds() {
         globals.set(kind, StarlarkBuiltin { name: kind, body: entry_value::declare_entry });
     }
-    secret_value::add_comparisons(&mut globals);
-    StarlarkLanguage { globals: globals.build(), further_operators: secret_value::COMPARISONS }
+    secret_value::add_secret_guards(&mut globals);
+    StarlarkLanguage {
+        globals: globals.build(),
+        further_operators: secret_value::COMPARISONS,
+        reading_methods: secret_value::READING_METHODS,
+    }
 });
 
 /// The expressions of one workspace. Each text is compiled once.

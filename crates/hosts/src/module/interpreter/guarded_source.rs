@@ -30,9 +30,9 @@ impl AddedColumns {
     }
 }
 
-/// Returns the text with the checks added.
-pub fn add_size_guards(module: &AstModule, text: &str) -> (String, AddedColumns) {
-    let mut guards = GuardInsertions { text, prefixes: Vec::new(), suffixes: Vec::new() };
+/// Returns the text with the checks added. The owner of each of the `reading_methods` goes through `__suil_readable`.
+pub fn add_size_guards(module: &AstModule, text: &str, reading_methods: &[&str]) -> (String, AddedColumns) {
+    let mut guards = GuardInsertions { text, reading_methods, prefixes: Vec::new(), suffixes: Vec::new() };
     guards.visit_statement(module.statement());
     // This visits nested statements as well.
     module.statement().visit_expr(|value| guards.visit_expression(value));
@@ -41,6 +41,7 @@ pub fn add_size_guards(module: &AstModule, text: &str) -> (String, AddedColumns)
 
 struct GuardInsertions<'a> {
     text: &'a str,
+    reading_methods: &'a [&'a str],
     /// Outer ones before inner ones.
     prefixes: Vec<(usize, String)>,
     suffixes: Vec<(usize, &'static str)>,
@@ -84,8 +85,13 @@ impl GuardInsertions<'_> {
 
     fn visit_expression(&mut self, value: &AstExpr) {
         match &value.node {
-            ExprP::Dot(owner, method) if METHODS.contains(&method.node.as_str()) => {
-                self.call(owner.span, "__suil_methods");
+            ExprP::Dot(owner, method) => {
+                if METHODS.contains(&method.node.as_str()) {
+                    self.call(owner.span, "__suil_methods");
+                }
+                if self.reading_methods.contains(&method.node.as_str()) {
+                    self.call(owner.span, "__suil_readable");
+                }
             }
             ExprP::Call(function, arguments) => {
                 let guard = match &function.node {

@@ -40,7 +40,15 @@ struct ResultPosition<'a> {
 impl<'a> DataConverter<'a> {
     pub fn new(trial: SecretTrial, tag: Place, places: &'a ExpressionPlaces, has_octal_numbers: bool) -> Self {
         let (truth_words, omitted_keys, room) = Default::default();
-        DataConverter { secrets: SecretTable::new(trial), tag, places, has_octal_numbers, truth_words, omitted_keys, room }
+        DataConverter {
+            secrets: SecretTable::new(trial),
+            tag,
+            places,
+            has_octal_numbers,
+            truth_words,
+            omitted_keys,
+            room,
+        }
     }
 
     /// `key` is the nearest key above the value.

@@ -8,6 +8,8 @@ use super::super::limit::count_guard_call;
 use super::super::starlark_error::to_starlark_error;
 use allocative::Allocative;
 use starlark::environment::GlobalsBuilder;
+use starlark::values::list::ListRef;
+use starlark::values::tuple::TupleRef;
 use starlark::values::{
     Heap, NoSerialize, ProvidesStaticType, StarlarkPagablePanic, StarlarkValue, Value, ValueLike, starlark_value,
 };
@@ -21,7 +23,16 @@ const START: char = '\u{F8F0}';
 const END: char = '\u{F8F1}';
 
 /// The interpreter compares a value with a constant without asking that value, so these operators become functions.
-pub const COMPARISONS: &[(&str, &str)] = &[("==", "__suil_equals"), ("!=", "__suil_differs")];
+pub const COMPARISONS: &[(&str, &str)] =
+    &[("==", "__suil_equals"), ("!=", "__suil_differs"), ("in", "__suil_is_in"), ("not in", "__suil_is_not_in")];
+
+/// All methods of a string, except `format` and `join`. They would read the placeholder in place of the secret.
+#[rustfmt::skip]
+pub const READING_METHODS: &[&str] = &[
+    "capitalize", "codepoints", "count", "elems", "endswith", "find", "index", "isalnum", "isalpha", "isdigit", "islower",
+    "isspace", "istitle", "isupper", "lower", "lstrip", "partition", "removeprefix", "removesuffix", "replace", "rfind",
+    "rindex", "rpartition", "rsplit", "rstrip", "split", "splitlines", "startswith", "strip", "title", "upper",
+];
 
 /// An expression with secrets runs twice, with placeholders of other lengths and characters.
 #[derive(Clone, Copy)]
@@ -131,9 +142,11 @@ pub fn unpack_text<'v>(value: Value<'v>) -> Option<&'v str> {
     value.unpack_str().or_else(|| Some(value.downcast_ref::<SecretValue>()?.placeholder.as_str()))
 }
 
+fn has_secret(value: Value<'_>) -> bool {
+    unpack_text(value).is_some_and(|text| text.contains(START))
+}
+
 fn compare_values<'v>(left: Value<'v>, right: Value<'v>) -> starlark::Result<bool> {
-    count_guard_call();
-    let has_secret = |value| unpack_text(value).is_some_and(|text| text.contains(START));
     if (has_secret(left) || has_secret(right)) && !left.is_none() && !right.is_none() {
         return Err(to_starlark_error(refuse_computing()));
     }
@@ -147,13 +160,48 @@ fn compare_values<'v>(left: Value<'v>, right: Value<'v>) -> starlark::Result<boo
     left.equals(right)
 }
 
+/// `item in whole`. The items of a list are compared as with `==`.
+fn find_item<'v>(item: Value<'v>, whole: Value<'v>) -> starlark::Result<bool> {
+    if has_secret(item) || has_secret(whole) {
+        return Err(to_starlark_error(refuse_computing()));
+    }
+
+    let of_list = ListRef::from_value(whole).map(|list| list.content());
+    let Some(items) = of_list.or_else(|| Some(TupleRef::from_value(whole)?.content())) else {
+        return whole.is_in(item);
+    };
+    for other in items {
+        if compare_values(item, *other)? {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
 #[starlark_module]
-pub fn add_comparisons(builder: &mut GlobalsBuilder) {
+pub fn add_secret_guards(builder: &mut GlobalsBuilder) {
     fn __suil_equals<'v>(left: Value<'v>, right: Value<'v>) -> starlark::Result<bool> {
+        count_guard_call();
         compare_values(left, right)
     }
 
     fn __suil_differs<'v>(left: Value<'v>, right: Value<'v>) -> starlark::Result<bool> {
+        count_guard_call();
         Ok(!compare_values(left, right)?)
+    }
+
+    fn __suil_is_in<'v>(item: Value<'v>, whole: Value<'v>) -> starlark::Result<bool> {
+        count_guard_call();
+        find_item(item, whole)
+    }
+
+    fn __suil_is_not_in<'v>(item: Value<'v>, whole: Value<'v>) -> starlark::Result<bool> {
+        count_guard_call();
+        Ok(!find_item(item, whole)?)
+    }
+
+    fn __suil_readable<'v>(owner: Value<'v>) -> starlark::Result<Value<'v>> {
+        count_guard_call();
+        if has_secret(owner) { Err(to_starlark_error(refuse_computing())) } else { Ok(owner) }
     }
 }
