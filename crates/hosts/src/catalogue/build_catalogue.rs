@@ -60,7 +60,14 @@ impl Catalogue {
     pub fn build_valid(workspace: &Workspace, selection: &NodeSelection) -> Result<(Catalogue, Problems)> {
         let mut warnings = workspace.warnings();
         let cards = select_nodes(workspace, selection, &mut warnings)?;
-        Ok(Catalogue::build_nodes(workspace, cards, warnings))
+        Ok(Catalogue::build_nodes(workspace, cards, warnings, LookupCache::default()))
+    }
+
+    /// Builds the entries of all nodes, only to find out who depends on whom. Includes the nodes whose required lookup
+    /// has no value yet.
+    pub fn build_for_dependents(workspace: &Workspace) -> Result<Vec<NodeEntry>> {
+        let cards = select_nodes(workspace, &NodeSelection::default(), &mut Problems::new())?;
+        Ok(Catalogue::build_nodes(workspace, cards, Problems::new(), LookupCache::accepting_any_answer()).0.entries)
     }
 
     /// Builds the entries of these nodes, with the problems of those that cannot be built.
@@ -68,9 +75,9 @@ impl Catalogue {
         workspace: &Workspace,
         cards: Vec<SelectedNode>,
         mut warnings: Problems,
+        mut answers: LookupCache,
     ) -> (Catalogue, Problems) {
         let mut problems = Problems::new();
-        let mut answers = LookupCache::default();
         let mut entries = Vec::with_capacity(cards.len());
         for (node, node_file) in cards {
             let Some(node_file) = collect_problems(node_file, &mut problems) else {
@@ -225,7 +232,8 @@ pub(super) fn finish_node_entry(
     };
 
     let conflicts = merged.layers.role_conflicts.iter();
-    let problems: Problems = conflicts.filter_map(|conflict| conflict.check_node(node_file, merged.value.as_ref()?, &found)).collect();
+    let problems: Problems =
+        conflicts.filter_map(|conflict| conflict.check_node(node_file, merged.value.as_ref()?, &found)).collect();
     if !problems.is_empty() {
         return Err(problems);
     }

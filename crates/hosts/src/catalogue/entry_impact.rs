@@ -69,11 +69,8 @@ impl ComparedCatalogues {
         let build = |workspace: &Workspace, warnings| {
             let there: BTreeSet<&str> = workspace.node_names().collect();
             let names = chosen.iter().filter(|name| there.contains(name.as_str()));
-            Catalogue::build_nodes(
-                workspace,
-                names.map(|name| (name.clone(), workspace.node_file(name))).collect(),
-                warnings,
-            )
+            let cards = names.map(|name| (name.clone(), workspace.node_file(name))).collect();
+            Catalogue::build_nodes(workspace, cards, warnings, Default::default())
         };
         let names = [before, after].map(|workspace| workspace.node_names().collect::<BTreeSet<&str>>());
         let trees = [before.tree(), after.tree()];

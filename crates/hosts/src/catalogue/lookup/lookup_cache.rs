@@ -47,6 +47,8 @@ pub struct LookupCache {
     pub problems: Problems,
     pub warnings: Problems,
     pub(super) open: Option<Arc<SecretOpener>>,
+    /// True if an answer may have too few or too many values.
+    pub(super) accepts_any_answer: bool,
 }
 
 #[derive(Default)]
@@ -92,6 +94,10 @@ struct OpenLookup<'a> {
 }
 
 impl LookupCache {
+    pub fn accepting_any_answer() -> LookupCache {
+        LookupCache { accepts_any_answer: true, ..LookupCache::default() }
+    }
+
     /// Answers a lookup in the data of `reader`, or in a template.
     pub fn answer(
         &mut self,

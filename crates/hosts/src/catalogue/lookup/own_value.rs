@@ -91,7 +91,7 @@ impl NodeValues<'_> {
         }
         let (answer, node) =
             (self.cache.answer(self.workspace, lookup, place, Some(self.node_file)), self.node_file.number);
-        if answer.is_good() && !answer.is_unknown(lookup, node) {
+        if !self.cache.accepts_any_answer && answer.is_good() && !answer.is_unknown(lookup, node) {
             self.problems.extend(check_answer(lookup, place, &answer, node));
         }
         self.lookups.by_marker.insert(to_address(lookup), (lookup.clone(), answer));

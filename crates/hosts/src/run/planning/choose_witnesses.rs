@@ -20,8 +20,7 @@ impl PlannedRun {
 
         // Stored facts are enough here, and the run must not take the lookups of other nodes for its own.
         let workspace = context.workspace.with_unread_facts()?;
-        let (catalogue, _) = Catalogue::build_valid(&workspace, &NodeSelection::default())?;
-        Ok(Some(NodeDependents::new(&workspace, catalogue.entries)))
+        Ok(Some(NodeDependents::new(&workspace, Catalogue::build_for_dependents(&workspace)?)))
     }
 
     /// Sets the witnesses in the plans. The nodes of a batch share them if they have the same roles and groups.
