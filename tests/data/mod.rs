@@ -9,6 +9,7 @@ mod computed_values; // `!CODE`
 mod data_corpus; // loading, merging and decrypting the shared corpora
 mod editor_schemas; // the JSON Schemas that editors use
 mod final_values; // `fields`, `same`, `!TEXT` and `!FILE`
+mod lookup_selection; // `module` and `where` of a lookup
 mod merge_laws; // merging against a small model, with random layers
 mod several_roles; // includes, conflicts and the order of modules
 pub mod user_cases; // tests/cases: what users will try

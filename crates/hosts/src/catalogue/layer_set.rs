@@ -221,7 +221,12 @@ impl LayerSet {
     fn node_layers(&self, workspace: &Workspace, node: &str, problems: &mut Problems) -> NodeLayers {
         let steps = self.steps.iter().skip(self.shared);
         let own = steps.filter_map(|step| self.layer(workspace, node, step, problems)).collect();
-        NodeLayers { shared: self.bottom.clone(), own, resource_turns: self.resource_turns.clone(), role_conflicts: self.role_conflicts.clone() }
+        NodeLayers {
+            shared: self.bottom.clone(),
+            own,
+            resource_turns: self.resource_turns.clone(),
+            role_conflicts: self.role_conflicts.clone(),
+        }
     }
 
     /// Every layer of `node`, lowest first.

@@ -90,14 +90,19 @@ fn can_join(earlier: &YamlValue, later: &YamlValue) -> bool {
 
 /// The same for computed values, whose keys the search could not compare one by one.
 fn can_join_whole(earlier: &YamlValue, later: &YamlValue) -> bool {
-    let agrees = |(key, entry): (&Arc<str>, &YamlEntry)| earlier.get(key).is_none_or(|other| can_join_whole(other, &entry.value));
+    let agrees = |(key, entry): (&Arc<str>, &YamlEntry)| {
+        earlier.get(key).is_none_or(|other| can_join_whole(other, &entry.value))
+    };
     can_join(earlier, later) && later.map().into_iter().flatten().all(agrees)
 }
 
 /// True if the value at `keys` still comes from `place`.
 fn is_in_force(data: &YamlValue, keys: &[&str], place: Place) -> bool {
     let Some((key, below)) = keys.split_first() else { return data.place == place };
-    data.list_layer_values().into_iter().filter_map(|value| value.get(key)).any(|value| is_in_force(value, below, place))
+    data.list_layer_values()
+        .into_iter()
+        .filter_map(|value| value.get(key))
+        .any(|value| is_in_force(value, below, place))
 }
 
 impl RoleConflict {
@@ -115,7 +120,8 @@ impl RoleConflict {
         let is_scalar = later.value.map().is_none() && later.value.list().is_none() && later.value.as_code().is_none();
         if values.iter().any(|value| value.as_code().is_some()) && !is_label && !is_scalar {
             // `None`, and an expression that waits for facts, contradict nothing.
-            let [earlier, later] = values.map(|value| lookups.expand(value, node_file.number).filter(|value| value.as_code().is_none()));
+            let [earlier, later] =
+                values.map(|value| lookups.expand(value, node_file.number).filter(|value| value.as_code().is_none()));
             if can_join_whole(&earlier?, &later?) {
                 return None;
             }

@@ -53,7 +53,10 @@ pub fn move_used_resources_first(inputs: Vec<ModuleInput>, facts: &Facts) -> Vec
     let count = ordered.entries.len();
     let mut moves = Vec::new();
     for position in 0..count {
-        let later = ordered.list_used(position).into_iter().filter(|used| *used > position && ordered.can_move(*used, position));
+        let later = ordered
+            .list_used(position)
+            .into_iter()
+            .filter(|used| *used > position && ordered.can_move(*used, position));
         moves.extend(later.chain(ordered.find_later_package(position)).map(|used| (position, used)));
     }
     if moves.is_empty() {
@@ -128,7 +131,8 @@ impl<'a> OrderedResources<'a> {
         // A package or a command may create accounts and folders. The written order may rely on one before `user`, and the moved
         // resource on one that it would pass.
         let has_program = |mut positions: Range<usize>| {
-            positions.any(|position| self.get(position).is_some_and(|other| other.id().is_program() || is_package(other)))
+            positions
+                .any(|position| self.get(position).is_some_and(|other| other.id().is_program() || is_package(other)))
         };
         let is_undeclared = |account: &ResourceId| account.name() != "root" && !self.positions.contains_key(account);
         let may_lose_account = list_used_accounts(resource).iter().any(is_undeclared) && has_program(user..used);

@@ -30,8 +30,10 @@ impl AnsibleGroup {
         let of_all = LayerKey { roles, groups, listed, family: None, release: None };
         match self {
             AnsibleGroup::All => of_all,
-            AnsibleGroup::Role(role) => {
- LayerKey { roles: workspace.list_included_roles(role).into_iter().chain([role.clone()]).collect(), ..of_all } },
+            AnsibleGroup::Role(role) => LayerKey {
+                roles: workspace.list_included_roles(role).into_iter().chain([role.clone()]).collect(),
+                ..of_all
+            },
             AnsibleGroup::OfHierarchy(key, name) => LayerKey { groups: [(key.clone(), name.clone())].into(), ..of_all },
         }
     }

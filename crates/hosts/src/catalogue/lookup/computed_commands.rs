@@ -36,7 +36,8 @@ impl DataPosition<'_> {
 impl NodeValues<'_> {
     /// `data` is the data of `module`, with its markers resolved.
     pub(super) fn protect_computed_commands(&mut self, module: &str, data: &YamlValue) {
-        let needs_care = |own: &OwnValue| !own.foreign_inputs.is_empty() || own.value.as_ref().is_some_and(YamlValue::has_secret);
+        let needs_care =
+            |own: &OwnValue| !own.foreign_inputs.is_empty() || own.value.as_ref().is_some_and(YamlValue::has_secret);
         if self.lookups.own.values().any(|(_, own)| needs_care(own)) {
             self.visit_written(data, &DataPosition { module, keys: Vec::new(), is_list_item: false });
         }
@@ -51,7 +52,9 @@ impl NodeValues<'_> {
             YamlKind::Lookup(marker) if value.as_code().is_some() => {
                 marker.list_merged_parts().iter().for_each(|part| self.visit_written(part, position));
                 let Some((_, own)) = self.lookups.own.get(&to_address(marker)) else { return };
-                let (Some(mut result), foreign_inputs) = (own.value.clone(), own.foreign_inputs.clone()) else { return };
+                let (Some(mut result), foreign_inputs) = (own.value.clone(), own.foreign_inputs.clone()) else {
+                    return;
+                };
 
                 // The label of resources is no part of their path.
                 let position =
@@ -80,7 +83,9 @@ impl NodeValues<'_> {
                 }
             }
             YamlKind::List(items) => {
-                Arc::make_mut(items).iter_mut().for_each(|item| self.quote_secrets(item, &position.enter_list(), commands));
+                Arc::make_mut(items)
+                    .iter_mut()
+                    .for_each(|item| self.quote_secrets(item, &position.enter_list(), commands));
             }
             YamlKind::Secret(secret) if is_command && !secret.parts.is_empty() => {
                 *secret = Arc::new(quote_parts(&secret.parts));
@@ -112,7 +117,8 @@ fn refuse_foreign_code(command: &YamlValue, foreign_inputs: &[YamlValue]) -> Opt
     }
 
     // After `sh -c`, a word of a list is code again.
-    let is_read_by_shell = command.list().is_none() || words.contains(&"-c") && words.iter().any(|word| word.ends_with("sh"));
+    let is_read_by_shell =
+        command.list().is_none() || words.contains(&"-c") && words.iter().any(|word| word.ends_with("sh"));
     (is_read_by_shell && has_foreign_text(&|text| shell::quote(text) != text)).then(|| {
         Problem::new("this `!CODE` makes a command, and reads a text with special characters from a lookup or a fact")
             .help("give the command as a list of words without a shell, or make it in a `!CODE` of its own")

@@ -41,7 +41,8 @@ pub(super) fn choose_job_nodes(values: &mut NodeValues<'_>, apps: &YamlValue) ->
 impl Workspace {
     /// The roles whose nodes share the jobs of this node. An included role, such as `common`, is one only if it has applications.
     pub fn list_job_roles<'a>(&self, node_file: &'a NodeFile) -> Vec<&'a str> {
-        let has_apps = |role| self.role_layer_of(role).ok().flatten().is_some_and(|layer| layer.data.get(APPS_MODULE).is_some());
+        let has_apps =
+            |role| self.role_layer_of(role).ok().flatten().is_some_and(|layer| layer.data.get(APPS_MODULE).is_some());
         let roles = node_file.roles.iter().enumerate();
         roles.filter(|(number, role)| *number < node_file.named_roles || has_apps(role)).map(|(_, role)| role).collect()
     }

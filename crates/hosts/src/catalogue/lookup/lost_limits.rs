@@ -6,7 +6,8 @@ use suil_base::core::Problem;
 use suil_base::data::{YamlKind, YamlValue};
 
 /// Modules, each with a key in its data without which it admits more.
-const LIMITS: &[(&str, &str)] = &[("ssh", "allow_users"), ("ssh", "allow_groups"), ("nginx", "users"), ("firewall", "to")];
+const LIMITS: &[(&str, &str)] =
+    &[("ssh", "allow_users"), ("ssh", "allow_groups"), ("nginx", "users"), ("firewall", "to")];
 
 impl NodeValues<'_> {
     /// `data` is the merged data of the node, with its markers resolved.
@@ -28,7 +29,8 @@ impl NodeValues<'_> {
                 marker.list_merged_parts().iter().for_each(|part| self.find_lost_limit(part, "", limit));
 
                 let own = self.lookups.own.get(&to_address(marker));
-                let is_lost_inside = own.is_some_and(|(_, own)| own.omitted_keys.iter().any(|omitted| omitted == limit));
+                let is_lost_inside =
+                    own.is_some_and(|(_, own)| own.omitted_keys.iter().any(|omitted| omitted == limit));
                 if is_lost_inside || key == limit && self.lookups.expand(value, self.node_file.number).is_none() {
                     let problem = Problem::new(format!("`!CODE` gives `None` for `{limit}`, which would open access"))
                         .at(value.place)

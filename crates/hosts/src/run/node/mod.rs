@@ -130,7 +130,8 @@ async fn start_node<'a>(
     }
 
     let memory = MemoryWriter::new(runner, planned_node, plan);
-    let mut node_run = NodeRun { memory, was_rechecked, finished_meanwhile, ..NodeRun::new(runner, plan, planned_node) };
+    let mut node_run =
+        NodeRun { memory, was_rechecked, finished_meanwhile, ..NodeRun::new(runner, plan, planned_node) };
     node_run.read_private_text().await?;
     node_run.read_earlier_settings().await?;
     node_run.read_baseline().await?;
