@@ -144,7 +144,7 @@ impl FactOrigin<'_> {
     }
 }
 
-/// The other names that `path` has through `links`, which may also stand for folders above it.
+/// The other names that `path` has through `links`, which may also point to folders above it.
 fn follow_links(path: &str, links: &[(String, String)]) -> Vec<String> {
     let follow = |path: &String| {
         let (link, target) = links.iter().find(|(link, _)| link == path || is_below(path, link))?;

@@ -115,7 +115,7 @@ fn read_group_names(given: &GivenAttribute<'_>) -> Result<Vec<String>, Problem> 
 
 fn read_password_hash(given: &GivenAttribute<'_>) -> Result<String, Problem> {
     let hash = read_passwd_text(given)?;
-    // `NO_KEY` stands in for a secret that was not decrypted.
+    // `NO_KEY` replaces a secret that was not decrypted.
     if hash.starts_with(['$', '!', '*', '_']) || hash == NO_KEY {
         return Ok(hash);
     }

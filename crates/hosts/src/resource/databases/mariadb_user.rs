@@ -74,7 +74,7 @@ impl std::fmt::Debug for MariaDbUser {
 /// Builds a `database_user` whose server is MariaDB.
 pub fn build(from: &ResourceAttributes<'_>, mut attributes: DatabaseUserAttributes) -> BuiltResource {
     let host = attributes.host.get_or_insert_with(|| LOCALHOST.to_owned()).clone();
-    // An empty password counts as none.
+    // An empty password means no password.
     attributes.password.take_if(|password| password.is_empty());
     check_sql_name(from, "the name", from.name)?;
     check_host(from, &host)?;

@@ -208,7 +208,7 @@ impl DownloadResource {
         let (_, present_access) = state.follow_links();
         let access = self.file.access.script_arguments(&state, (!state.is_missing()).then_some(present_access));
 
-        // `-` stands for no digest.
+        // `-` means no digest.
         let origin = shell::join([source.url.as_str(), source.sha256.as_deref().unwrap_or("-")]);
         Ok(call_with_headers(&format!("download_file {real_path} {access} {origin}"), &source.headers))
     }

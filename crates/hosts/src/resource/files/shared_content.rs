@@ -45,7 +45,7 @@ pub fn list_own_digests(list: &ManagedList, path: &str) -> Vec<String> {
 }
 
 pub fn request_digest(path: &str) -> FactRequest {
-    // `Digest` carries the wanted digest, and there is none here.
+    // `Digest` has the wanted digest, which is empty here.
     path::request_path(path, ContentDetail::Digest(""))
 }
 

@@ -110,7 +110,7 @@ impl LeavingPackages {
         for name in self.list_companions() {
             let reason = match name.as_str() {
                 name if access_paths::PACKAGES.contains(&name) => StayReason::Login,
-                // A plugin of a dropped server is useless without it, whoever installed it.
+                // A plugin of a dropped server is useless without it, even if it was installed by hand.
                 name if self.graph.is_add_on(name, &self.dropped) => continue,
                 name if !self.graph.is_recorded(name) => StayReason::Unrecorded,
                 _ if self.graph.has_unknown_arrivals => StayReason::UnknownArrivals,

@@ -38,7 +38,7 @@ pub struct UnitState {
     masked_by: Option<String>,
 }
 
-/// Checks that an answer is complete: that of a missing unit may have fewer fields. Both forms are then read as a [`UnitState`],
+/// Checks that an answer is complete. A missing unit may have fewer fields. Both forms are then read as a [`UnitState`],
 /// because a unit may run on without its file.
 #[derive(Fields)]
 #[expect(clippy::large_enum_variant, reason = "it only checks an answer, and is never kept")]

@@ -28,7 +28,7 @@ pub enum ContentDetail<'a> {
     Content,
     /// The digest, and also the content if the digest differs from this one: for the diff.
     Differing(&'a str),
-    /// The digest only, even if it differs. The text is the wanted digest, or empty if there is none.
+    /// The digest only, even if it differs. The text is the wanted digest, and may be empty.
     Digest(&'a str),
 }
 

@@ -111,7 +111,7 @@ impl Witness {
         Ok(())
     }
 
-    /// Starts the startable units that the last reading shows as failed, and reads the node again. Returns what the user is told.
+    /// Starts the startable units that the last reading shows as failed, and reads the node again. Returns the message for the user.
     pub async fn start_failed_units(&mut self, reader: &HostRunner) -> Result<Option<Problem>, Problem> {
         let Some((_, last)) = &self.last else { return Ok(None) };
         let failed = BTreeSet::from_iter(last.services.list_failed(&self.startable_units));

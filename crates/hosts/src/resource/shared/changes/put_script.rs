@@ -19,7 +19,7 @@ pub fn build_staging_script() -> String {
 
 /// Runs `command` on the staged upload, and ends the script if the command fails.
 pub fn build_validation_script(target: &str, command: &str) -> String {
-    // `%s` stands for the file. It gets quotes here, so those of the user are removed first.
+    // `%s` is the file. It gets quotes here, so the user's quotes are removed first.
     let filled_command = command.replace("'%s'", "%s").replace("\"%s\"", "%s").replace("%s", "\"$1\"");
     let message = format!("{target} is left as it was: `{command}` refused the new content");
     // A subshell instead of `sh -c`: the command may contain a secret, and all users can read the arguments of

@@ -57,7 +57,7 @@ impl<'a> BundledRequests<'a> {
     /// Replaces the answers to the bundles by those about their files. Returns the requests that have no answer yet.
     pub fn unbundle(&self, facts: &mut Facts) -> Vec<FactRequest> {
         let mut unanswered = Vec::new();
-        // `requests` begins with those of the bundles, in the same order.
+        // The requests for the bundles come first, in the same order.
         for (bundle, request) in self.bundles.iter().zip(&self.requests) {
             let fact: BundleFact = facts.read(request).unwrap_or_default();
             facts.answers.remove(request);
