@@ -3,6 +3,7 @@
 use super::{DesiredState, ModuleState};
 use crate::module::{DeclaredFact, FactReading, RESOURCE_FACTS};
 use crate::plan::{NodePlan, Operation};
+use crate::resource::links::find_link_target;
 use crate::resource::path::is_below;
 use crate::resource::{Facts, OperationVerb, Reach, ResourceId, find_home, to_user_id};
 use suil_base::core::PlainValue;
@@ -71,10 +72,7 @@ impl DesiredState {
 
     /// The path and the target of each declared link.
     fn list_links(&self) -> Vec<(String, String)> {
-        let links = self.resources().filter(|resource| resource.kind() == "link");
-        links
-            .filter_map(|link| Some((link.name().to_owned(), link.wanted().get("target")?.as_str()?.to_owned())))
-            .collect()
+        self.resources().filter_map(|link| Some((link.name().to_owned(), find_link_target(&**link)?))).collect()
     }
 
     fn find_origin<'a>(&self, fact: &'a DeclaredFact, facts: &Facts) -> FactOrigin<'a> {

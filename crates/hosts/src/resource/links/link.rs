@@ -71,6 +71,14 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     Ok(Arc::new(LinkResource { target, common }))
 }
 
+/// The `target` of a link as it is declared; `None` for any other resource.
+pub fn find_link_target(resource: &dyn Resource) -> Option<String> {
+    match resource.downcast::<LinkResource>()?.target.as_ref()? {
+        LinkTarget::Path(path) => Some(path.clone()),
+        LinkTarget::Release(_) => None,
+    }
+}
+
 impl_declared!(LinkResource, KIND.name);
 
 impl Resource for LinkResource {

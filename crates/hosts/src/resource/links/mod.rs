@@ -2,3 +2,5 @@
 
 pub(super) mod link;
 pub mod reverted_link;
+
+pub use link::find_link_target;
