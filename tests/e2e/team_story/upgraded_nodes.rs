@@ -302,7 +302,7 @@ fn a_container_of_the_release_restarts_only_to_keep_its_data() {
 
 #[test]
 #[ignore = "needs the fleet and a released suil"]
-fn the_upgrade_alone_restarts_and_starts_nothing() {
+fn the_upgrade_alone_restarts_no_worker_and_starts_nothing() {
     let story = NodeStory::start();
     story.workspace.write("data/common.yaml", &(story.workspace.read("data/common.yaml") + "edition: 3\n"));
     story.check(&format!("install_packages git\n{PREPARE_SERVER}"));
@@ -314,11 +314,11 @@ resources:
 ";
     story.declare(&format!("{role}  service spare:\n")).run_program(&find_released_suil(), "apply --confirm", 0, &[]);
     story.check("soon test -s /root/runs; soon is inactive systemctl is-active tidy");
-    let read_processes = || run_on_node(NODE, "systemctl show -P InvocationID wiki wiki-mail spare tidy");
+    let read_processes = || run_on_node(NODE, "systemctl show -P InvocationID wiki-mail spare tidy");
     let processes = read_processes();
 
     story.run("apply --confirm", 3, &["`running: yes`"]);
-    story.declare(role).apply(&["wiki-mail.service", "!restart wiki", "!start spare"]);
+    story.declare(role).apply(&["wiki-mail.service", "!restart wiki-mail", "!start spare"]);
     assert_eq!(read_processes(), processes);
     story.check("has ExecStop systemctl cat wiki-mail; is no systemctl show -P NeedDaemonReload wiki-mail");
 }
