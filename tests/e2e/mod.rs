@@ -19,6 +19,7 @@ mod competing_runs;
 mod connections;
 pub mod containers_on_nodes;
 mod cron_commands;
+mod database_owners;
 mod databases_on_nodes;
 mod default_batches;
 mod dependent_nodes;

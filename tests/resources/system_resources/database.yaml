@@ -137,7 +137,7 @@ the rights of a user go before the user:
     Remove: remove database user report
       rights in: shop -> -
       $ run_sql postgresql postgres <"$1"
-      > 547 bytes to the private folder
+      > 649 bytes to the private folder
 a user who owns a database is not removed:
   facts:
     sql postgresql postgres: {state: present, options: "", first: "no", owns: shop, used_in: shop}

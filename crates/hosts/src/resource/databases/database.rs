@@ -37,7 +37,7 @@ pub struct DatabaseAttributes {
     /// For PostgreSQL: the extensions to add; other extensions are kept.
     extensions: Option<Vec<String>>,
     /// `absent` drops the database if it is empty.
-    ensure: Ensure,
+    pub ensure: Ensure,
     /// `yes` lets `ensure: absent` drop a database that contains data.
     purge: bool,
 }
@@ -131,6 +131,14 @@ pub fn request_in_all_servers(id: &ResourceId) -> Option<Vec<FactRequest>> {
 /// True if the answer to a request from [`request_in_all_servers`] says that the database exists.
 pub fn is_database_found(facts: &Facts, request: &FactRequest) -> bool {
     facts.read(request).is_ok_and(|fact: DatabaseFact| fact.settings.0.is_some())
+}
+
+/// The attributes of a database of PostgreSQL, if an earlier operation of the plan changes it.
+pub(super) fn find_changed_database<'a>(effects: &'a PlannedEffects, name: &str) -> Option<&'a DatabaseAttributes> {
+    let mut databases = effects.settled.iter().filter_map(|resource| resource.downcast::<DatabaseResource>());
+    let found =
+        databases.find(|database| database.name() == name && database.attributes.server == DatabaseServer::PostgreSql);
+    Some(&found?.attributes)
 }
 
 impl_declared!(DatabaseResource, KIND.name);

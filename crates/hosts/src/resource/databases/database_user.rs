@@ -1,6 +1,7 @@
 //! `database_user`: a role of PostgreSQL that may log in, its options and its password. Users of MariaDB are in
 //! [`super::mariadb_user`].
 
+use super::database::find_changed_database;
 use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};
 use super::database_user_attributes::DatabaseUserAttributes;
 use super::grant_entries::{to_grant_entry, to_scope_entry};
@@ -288,21 +289,31 @@ impl DatabaseUserResource {
     /// the role has there.
     fn remove(&self, change: ResourceChange, role: &Role, effects: &PlannedEffects) -> Result<ResourceChange, Problem> {
         let (name, main, used_in) = (self.name(), SERVER.main_database(), &role.used_in);
-        // If the plan changes a database first, that may give it another owner or remove it.
-        let is_changed = |database: &&str| effects.changed.contains(&ResourceId::new("database", database));
-        if let Some(owned) = role.owns.split_whitespace().find(|database| !is_changed(database)) {
+        let is_dropped =
+            |database: &str| find_changed_database(effects, database).is_some_and(|new| new.ensure.is_absent());
+        let is_passed_on = |database: &str| {
+            find_changed_database(effects, database)
+                .is_some_and(|new| new.owner.as_deref().is_some_and(|owner| owner != name))
+        };
+        if let Some(owned) = role.owns.split_whitespace().find(|owned| !is_dropped(owned) && !is_passed_on(owned)) {
             let problem = self.problem(&format!("it is not removed, because the database `{owned}` belongs to it"));
             return Err(problem.help(format!("give `{owned}` another `owner` in the data, or remove the database")));
         }
 
-        let mut statements =
-            format!("SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = '{name}') AS there \\gset\n\\if :there\n");
-        for database in used_in.split_whitespace().filter(|database| *database != main).chain([main]) {
+        // `DROP OWNED` would delete the tables in a database of the role. The plan knows no owners if the server was stopped.
+        let mut statements = format!(
+            "SELECT EXISTS (SELECT FROM pg_roles WHERE rolname = '{name}') AS there \\gset\n\\if :there\n\
+             DO $$BEGIN IF EXISTS (SELECT FROM pg_database WHERE pg_get_userbyid(datdba) = '{name}')\n\
+             THEN RAISE 'the user {name} is not removed, because a database belongs to it'; END IF; END$$;\n"
+        );
+        for database in
+            used_in.split_whitespace().filter(|database| *database != main && !is_dropped(database)).chain([main])
+        {
             let _ = write!(
                 statements,
                 "\\connect \"{database}\"\n\
                  SELECT format('REASSIGN OWNED BY \"{name}\" TO %I', pg_get_userbyid(datdba))\n\
-                 FROM pg_database WHERE datname = current_database() AND pg_get_userbyid(datdba) <> '{name}' \\gexec\n\
+                 FROM pg_database WHERE datname = current_database() \\gexec\n\
                  DROP OWNED BY \"{name}\";\n"
             );
         }
