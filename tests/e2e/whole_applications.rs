@@ -139,6 +139,25 @@ fn a_one_off_command_has_the_user_and_the_variables_of_the_service() {
 
 #[test]
 #[ignore = "needs the fleet"]
+fn each_process_of_an_existing_user_has_a_home_that_it_can_enter() {
+    let mut shop = Shop::new(&[NODE]);
+    shop.publish("v1", "echo 'cd && echo $1 $PWD >/var/lib/shop/$1.home' >note");
+    run_on_node(NODE, "useradd -m closed; useradd -m -d /srv/open open");
+
+    for (user, home) in [("closed", "/var/lib/shop"), ("open", "/srv/open")] {
+        let fields = format!(
+            "user: {user}, run: sh note main; exec tail -f /dev/null, workers: [{{name: mail, run: sh note mail; exec tail -f /dev/null}}], \
+             jobs: [{{name: tidy, run: sh note tidy, on_calendar: yearly}}]"
+        );
+        shop.apply(&fields, NODE).expect(0);
+
+        let homes = run_on_node(NODE, "systemctl start shop-tidy; cat /var/lib/shop/*.home");
+        assert_eq!(homes, format!("mail {home}\nmain {home}\ntidy {home}\n"));
+    }
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn only_the_web_server_and_named_users_can_read_an_application() {
     let mut shop = Shop::new(&[NODE]);
     let fields =

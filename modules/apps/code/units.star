@@ -35,7 +35,7 @@ def run_service(item, name, process, triggers, start_test = None):
         "app.service.j2",
         item,
         unit_name = name,
-        command = quote.unit_command(command),
+        command = quote.unit_command(choose_home(item) + command),
         start_test = start_test,
         is_worker = is_worker,
         has_socket = bool(item.socket) and not is_worker,
@@ -75,7 +75,7 @@ def run_job(config, item, job, needs):
     settings = unit(settings_name, content = render_unit("job.conf.j2", item, start_test = start_test))
     return [directory("/etc/systemd/system/%s.service.d" % name), settings, timer(
         name,
-        command = job.run,
+        command = choose_home(item) + job.run,
         user = item.user or item.name,
         on_calendar = job.on_calendar,
         every = job.every,
@@ -93,6 +93,13 @@ def render_unit(template, item, **values):
         is_private = is_private(item),
         **values
     )
+
+# The sandbox closes a home below /home. Programs then misbehave: PostgreSQL's library connects without TLS. Only the node
+# knows the home of an existing user.
+def choose_home(item):
+    if not item.user or "HOME" in list(item.environment):
+        return ""
+    return '[ -x "$HOME" ] || HOME=/var/lib/%s; ' % item.name
 
 # A single program takes the place of the shell, so that systemd sees it. `exec` would cut any other line short.
 def add_exec(run):
