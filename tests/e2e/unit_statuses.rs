@@ -29,6 +29,10 @@ resources:
     assert_has(&read_status(2), &faults);
     assert_eq!(list_state(), before);
 
+    run_on_node(NODE, "systemctl disable -q tidy.timer");
+    assert_has(&read_status(2), &faults);
+    run_on_node(NODE, "systemctl enable -q tidy.timer");
+
     // The node itself remembers the timers.
     workspace.role("modules: [resources]\nresources:\n  service web: {running: no}\n");
     let status = read_status(2);

@@ -128,6 +128,11 @@ impl ContainerUnit {
     }
 }
 
+/// The service that runs a `container`; `None` for an absent container and for any other kind.
+pub(super) fn find_container_service(resource: &dyn Resource) -> Option<&Arc<dyn Resource>> {
+    resource.downcast::<ContainerResource>()?.unit.service.as_ref()
+}
+
 impl_declared!(ContainerResource, KIND.name);
 
 impl Resource for ContainerResource {

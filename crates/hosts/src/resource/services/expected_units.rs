@@ -1,6 +1,8 @@
 //! The units that suil manages on a node, and which of them do not work at present.
 
+use super::container::find_container_service;
 use super::service::add_suffix;
+use super::timer::find_timer_switch;
 use super::unit::find_unit_of_path;
 use super::unit_state::{UnitState, request_unit};
 use super::wanted_states::find_wanted_states;
@@ -27,6 +29,10 @@ impl ExpectedUnits {
 
     /// Adds the units of a resource in the data.
     pub fn add_declared(&mut self, resource: &dyn Resource) {
+        if let Some(service) = find_timer_switch(resource).or_else(|| find_container_service(resource)) {
+            self.add_declared(&**service);
+        }
+
         match find_wanted_states(resource).running {
             Some(true) => self.add(&resource.id(), UnitExpectation::Running),
             Some(false) => self.add(&resource.id(), UnitExpectation::TurnedOff),
@@ -39,9 +45,7 @@ impl ExpectedUnits {
         let footprint = id.footprint();
         let written = footprint.paths.iter().filter_map(|path| find_unit_of_path(path));
 
-        // Neither a template nor the file of a quadlet has a state.
-        let has_state = |unit: &String| add_suffix(unit) == *unit && !unit.contains("@.");
-        for unit in written.chain(footprint.units).filter(has_state) {
+        for unit in written.chain(footprint.units).filter(|unit| has_state(unit)) {
             // A timer stays active if its job fails.
             if let Some(name) = unit.strip_suffix(".timer").filter(|_| expectation != UnitExpectation::TurnedOff) {
                 self.0.entry(format!("{name}.service")).or_insert(UnitExpectation::NotFailed);
@@ -70,15 +74,25 @@ impl ExpectedUnits {
     }
 }
 
+/// False for a template such as `job@.service`, and for a quadlet such as `web.container`, whose suffix is not that of a unit.
+fn has_state(unit: &str) -> bool {
+    let is_template = unit.contains("@.");
+    let has_unit_suffix = add_suffix(unit) == unit;
+    has_unit_suffix && !is_template
+}
+
 fn find_fault(unit: &str, state: &UnitState, expectation: UnitExpectation) -> Option<&'static str> {
     let must_run = expectation == UnitExpectation::Running || unit.ends_with(".timer") && state.has_boot_link();
+    // sshd may stay off until its socket starts it at the first login.
     let waits_for_login = state.socket.as_deref().is_some_and(|socket| !socket.is_empty());
+    let will_be_enabled = false;
+    let is_finished_oneshot = state.has_done_its_work(will_be_enabled);
 
     if state.active == "failed" {
         Some("has failed")
     } else if state.is_crashing() {
         Some("crashes, and is restarted again and again")
-    } else if must_run && !state.is_up() && !state.has_done_its_work(false) && !waits_for_login {
+    } else if must_run && !state.is_up() && !is_finished_oneshot && !waits_for_login {
         Some("is not running")
     } else {
         None
@@ -88,6 +102,25 @@ fn find_fault(unit: &str, state: &UnitState, expectation: UnitExpectation) -> Op
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::resource::shared::build_resource;
+    use suil_base::core::PlainValue;
+
+    #[test]
+    fn a_declared_timer_and_container_must_run() {
+        for (kind, attributes, unit, expectation) in [
+            ("timer", "{every: 1h, command: dump}", "it.timer", UnitExpectation::Running),
+            ("timer", "{every: 1h, command: dump}", "it.service", UnitExpectation::NotFailed),
+            ("timer", "{every: 1h, command: dump, enabled: false}", "it.timer", UnitExpectation::TurnedOff),
+            ("container", "{image: 'docker.io/library/nginx:1.27'}", "it.service", UnitExpectation::Running),
+        ] {
+            let attributes = PlainValue::from_yaml(attributes).expect("YAML");
+            let resource = build_resource(kind, "it", &attributes, None, None).expect("a resource");
+            let mut units = ExpectedUnits::default();
+            units.add_declared(&*resource);
+
+            assert!(units.0.get(unit) == Some(&expectation), "{kind} {unit}");
+        }
+    }
 
     #[test]
     fn the_units_come_from_all_kinds_that_write_or_start_one() {

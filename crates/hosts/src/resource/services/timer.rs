@@ -2,7 +2,7 @@
 //! starts.
 
 use super::private_file::PrivateFile;
-use super::service::{self, ServiceStates, UnitState};
+use super::service::{self, ServiceResource, ServiceStates, UnitState};
 use super::timer_attributes::{TimerAttributes, find_command_path};
 use super::unit::{self, build_unit};
 use crate::impl_declared;
@@ -166,6 +166,12 @@ impl TimerResource {
         }
         Ok(changes)
     }
+}
+
+/// The part of a `timer` that turns it on or off; `None` for an absent timer and for any other kind.
+pub(super) fn find_timer_switch(resource: &dyn Resource) -> Option<&Arc<dyn Resource>> {
+    let parts = &resource.downcast::<TimerResource>()?.parts;
+    parts.iter().find(|part| part.downcast::<ServiceResource>().is_some())
 }
 
 impl_declared!(TimerResource, KIND.name);
