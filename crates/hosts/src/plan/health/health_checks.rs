@@ -394,6 +394,19 @@ mod tests {
     use super::*;
 
     #[test]
+    fn only_localhost_itself_has_a_local_port() {
+        for (url, port) in [
+            ("http://localhost/", Some(80)),
+            ("http://127.0.0.1:8080/", Some(8080)),
+            ("http://127.0.0.10:8080/", None),
+            ("http://localhost.example.com/", None),
+        ] {
+            let probe = HealthProbe::One(crate::resource::Probe::Url { url: url.into(), status: None });
+            assert_eq!(probe.find_local_port(), port, "{url}");
+        }
+    }
+
+    #[test]
     fn a_probe_counts_if_it_passed_before_or_has_another_subject() {
         let checks = HealthChecks(vec![HealthCheck {
             name: "sites".into(),

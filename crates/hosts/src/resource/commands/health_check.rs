@@ -118,6 +118,10 @@ impl HealthProbe {
         };
 
         let (before, after) = ["127.0.0.1", "localhost", "[::1]"].into_iter().find_map(|host| text.split_once(host))?;
+        if after.starts_with(|c: char| c.is_alphanumeric() || c == '.' || c == '-') {
+            // Another host, such as `localhost.example.com`.
+            return None;
+        }
         match after.strip_prefix(':') {
             Some(rest) => rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok(),
             None if before.ends_with("https://") => Some(443),
