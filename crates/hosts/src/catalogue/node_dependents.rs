@@ -47,7 +47,7 @@ impl NodeEntry {
 
     fn list_addresses(&self) -> Vec<String> {
         let mut addresses = vec![self.name.to_string()];
-        addresses.extend(self.deployment().and_then(|settings| Some(settings.get("ssh_host")?.as_str()?.to_owned())));
+        addresses.extend(self.find_deployment_text("ssh_host"));
 
         if let Some(identity) = self.system.identity.values() {
             for value in ["hostname", "fqdn", "addresses"].iter().filter_map(|key| identity.get(key)) {

@@ -135,6 +135,11 @@ impl NodeEntry {
         self.slice("deployment")
     }
 
+    /// A connection setting that is written as a text, such as `ssh_host`. It needs no key.
+    pub fn find_deployment_text(&self, key: &str) -> Option<String> {
+        Some(self.deployment()?.get(key)?.as_str()?.to_owned())
+    }
+
     /// The data of all modules, in the order of the layers.
     pub fn data(&self) -> YamlMap {
         let merged = self.merged();

@@ -76,7 +76,7 @@ impl NoteUpdates {
             };
 
             let note = MachineNote {
-                ssh_host: find_ssh_host(entry),
+                ssh_host: entry.find_deployment_text("ssh_host"),
                 roles: entry.roles.to_plain_value(),
                 commit: commit.clone(),
             };
@@ -131,10 +131,6 @@ fn predict_state(context: &HostRunContext, summary: &NodeSummary, plan: &NodePla
     (!keeps_leftovers).then_some(MachineState::Unremarkable)
 }
 
-fn find_ssh_host(entry: &NodeEntry) -> Option<String> {
-    Some(entry.deployment()?.get("ssh_host")?.as_str()?.to_owned())
-}
-
 /// True if the node was not deleted, but was added by another branch or by a later commit.
 fn is_in_other_commits(context: &HostRunContext, node: &str, note: &MachineNote) -> bool {
     let path = context.workspace.node_file_path(node).ok();
@@ -161,7 +157,7 @@ fn may_be_renamed(old_name: &str, note: &MachineNote, new_node: &NodeEntry) -> b
     let is_listed =
         earlier_names.iter().filter_map(|names| names.list()).flatten().any(|name| name.as_str() == Some(old_name));
 
-    let ssh_host = find_ssh_host(new_node);
+    let ssh_host = new_node.find_deployment_text("ssh_host");
     let has_same_address =
         ssh_host.as_deref().unwrap_or(&*new_node.name) == note.ssh_host.as_deref().unwrap_or(old_name);
 

@@ -89,7 +89,7 @@ pub(super) fn list_changing_machines(plan: &Plan) -> BTreeSet<&str> {
 
 /// Needs no key, since a plan should not decrypt the secrets of a node that is not selected.
 fn may_have_check(entry: &NodeEntry, context: &HostRunContext) -> bool {
-    let ssh_user = entry.deployment().and_then(|settings| Some(settings.get("ssh_user")?.as_str()?.to_owned()));
+    let ssh_user = entry.find_deployment_text("ssh_user");
     let ssh_user = ssh_user.as_deref().unwrap_or("root");
 
     entry.modules.iter().filter_map(|name| context.modules.get(name)).any(|module| {
