@@ -360,7 +360,7 @@ impl CommandResource {
             let (title, test) = (shell::quote(&shorten_test(code)), shell::quote(&self.wrap_test_or_undo(code)));
             questions.push_str(&format!("ask_again {attribute} {title} {test}\n"));
         }
-        (!questions.is_empty()).then_some(CommandGuard { questions, run: Some(run) })
+        (!questions.is_empty()).then_some(CommandGuard { tests: questions, action_without_tests: Some(run) })
     }
 
     /// Returns lines for the start of the script, which end it early if the command is not needed. They are used if the

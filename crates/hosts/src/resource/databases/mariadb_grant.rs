@@ -46,6 +46,7 @@ fn split_account(to: &str) -> (&str, &str) {
     to.rsplit_once('@').unwrap_or((to, LOCALHOST))
 }
 
+/// Asks for the `steps` that must run, whether anything is `granted` to the user here, and whether the user (`role`) is missing.
 pub fn request(grant: &Grant) -> FactRequest {
     let (user, host) = split_account(&grant.attributes.to);
     // The steps are separated by the byte 1, which the node's shell replaces by a line end. `turn` is their order.
@@ -84,19 +85,21 @@ fn build_query(grant: &Grant) -> String {
     };
     // Only the right `all` includes `DROP`.
     let wants_all = privileges.contains("DROP");
-    let revoke_condition = match (grant.attributes.ensure, privileges.is_empty()) {
+    // The condition that selects the privileges to revoke.
+    let mut excess = match (grant.attributes.ensure, privileges.is_empty()) {
         // Nothing is revoked, since later versions of MariaDB have further privileges, which belong to `all`.
         (Ensure::Present, _) if wants_all => "FALSE".to_owned(),
         (Ensure::Present, _) => format!("privilege NOT IN ({quoted_privileges})"),
         (Ensure::Absent, true) => "TRUE".to_owned(),
         (Ensure::Absent, false) => format!("privilege IN ({quoted_privileges})"),
     };
-    // When a grant has left the data, the rights of the remaining grants are kept. The column `place` has the table of
-    // a privilege, or '' for the whole database.
-    let spare = |sql, remaining_grant: &GrantAttributes| {
-        format!("{sql} AND place <> '{}'", remaining_grant.list_inner_parts().concat())
-    };
-    let revoke_condition = grant.spared.iter().flatten().fold(revoke_condition, spare);
+
+    // When a grant has left the data, the rights of the remaining grants are kept.
+    for remaining in grant.spared.iter().flatten() {
+        // The column `place` has the table of a privilege, or '' for the whole database.
+        let (_, table) = remaining.on.split_once('.').unwrap_or_default();
+        excess += &format!(" AND place <> '{table}'");
+    }
 
     // In a grant on a whole database, `_` matches any character, so it is escaped there.
     let escape = if grant.table.is_empty() { "\\\\_" } else { "_" };
@@ -110,7 +113,7 @@ fn build_query(grant: &Grant) -> String {
         ("database", format!("'{}'", grant.database)),
         ("table", format!("'{}'", grant.table)),
         ("target", format!("'`{pattern}`.{quoted_table}'")),
-        ("excess", revoke_condition),
+        ("excess", excess),
     ];
     fill_query(QUERY, &values)
 }

@@ -3,6 +3,7 @@
 pub(super) mod alternative;
 mod debconf_answers;
 pub mod installed_package;
+pub(super) mod late_answers;
 pub mod leaving_packages;
 pub(super) mod openpgp_key;
 pub mod package;

@@ -1,16 +1,13 @@
 //! `package`: installed, removed, purged, the latest or a given version, with the node's own package tool.
 //!
-//! The answers in `debconf` count only when apt first sets a package up. If the declaration changes later, they are *late*.
-//! `find_debconf_obstacle` then refuses the answers that are new. debconf forgets passwords, so a password is known to be
-//! new only if the declaration has nothing but `debconf`. Otherwise, `warn` gives a warning about it.
+//! `package_change.rs` has the methods `install` and `remove`, and `late_answers.rs` judges changes of `debconf`.
 
-use super::debconf_answers::DebconfAnswers;
 use super::installed_package::{InstalledPackage, PackageFact, PackageState};
 use super::package_attributes::{PackageAttributes, PackageEnsure};
 use super::package_source::{PackageFile, PackageSource};
 use crate::impl_declared;
 use crate::resource::shared::changes::package_transaction::join_changes;
-use crate::resource::shared::node_memory::{NodeMemory, digest_declaration, name_subject};
+use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::*;
 
 pub const KIND: ResourceKind = ResourceKind {
@@ -98,16 +95,8 @@ impl Resource for PackageResource {
         })
     }
 
-    /// Warns that a new password in `debconf` has no effect on an installed package. debconf forgets most passwords, so the
-    /// node cannot tell whether the password has really changed.
     fn warn(&self, facts: &Facts) -> Option<Problem> {
-        let answers = self.find_late_answers(facts)?;
-        let what =
-            format!("package `{}` has been set up already, so a new password in `debconf` has no effect", self.name());
-        // If the answers have certainly changed, `find_debconf_obstacle` refuses the plan instead.
-        let has_password = !answers.password_questions.is_empty();
-        (has_password && !self.has_only_new_answers(facts))
-            .then(|| Problem::warning(what).help("set it with the package's own tools"))
+        self.warn_of_late_password(facts)
     }
 
     fn compare(&self, facts: &Facts, effects: &PlannedEffects, force: bool) -> Result<Vec<ResourceChange>, Problem> {
@@ -154,26 +143,6 @@ impl Resource for PackageResource {
     }
 }
 
-/// Builds the check on the node that refuses new `debconf` answers for a package that is configured already, where they
-/// would have no effect.
-pub fn find_debconf_obstacle(resource: &dyn Resource, facts: &Facts) -> Option<Obstacle> {
-    let package = resource.downcast::<PackageResource>()?;
-    let answers = package.find_late_answers(facts)?;
-    // Each question is followed by the digest of its answer, or by `-` for a password.
-    let mut arguments = Vec::from_iter(answers.public_answers.iter().flatten().map(String::as_str));
-    if package.has_only_new_answers(facts) {
-        arguments.extend(answers.password_questions.iter().flat_map(|question| [question.as_str(), "-"]));
-    }
-    if arguments.is_empty() {
-        return None;
-    }
-
-    let what = "its settings are on the node already, so a new answer in `debconf` would have no effect";
-    let help = "take that answer out of `debconf`, and set it in the package's own files. Or apply once with `ensure: purged`, \
-                which deletes its settings and may delete its data";
-    Some(Obstacle::new(["print_new_answers"].into_iter().chain(arguments), what, help))
-}
-
 impl PackageResource {
     fn request_candidate(&self) -> FactRequest {
         FactRequest::typed::<CandidateFact>("candidate", [self.name()])
@@ -188,34 +157,5 @@ impl PackageResource {
 
     fn unknown_state_problem(&self, why: &str) -> Problem {
         self.problem("it is not known whether it is installed").note(format!("the node reported: {}", why.trim()))
-    }
-
-    /// Returns the `debconf` answers if they come too late: the declaration has changed, but the package is configured
-    /// already.
-    fn find_late_answers(&self, facts: &Facts) -> Option<&DebconfAnswers> {
-        let answers = self.attributes.debconf.as_ref()?;
-        let found = InstalledPackage::find(self.name(), facts).ok()?;
-        let is_configured = matches!(found.state, PackageState::Installed | PackageState::Leftovers);
-        if !self.is_wanted() || found.tool != PackageTool::Apt || !is_configured {
-            return None;
-        }
-
-        let applied = self.read_applied_digest(facts);
-        let matches_applied = |has_secret| applied == Some(digest_declaration(self, has_secret, facts));
-        // A declaration with a secret has another kind of digest. Whether it has one is not known here, so both are tried.
-        let is_unchanged = [false, true].into_iter().any(matches_applied);
-        (!is_unchanged).then_some(answers)
-    }
-
-    /// The digest of the declaration that was last applied to the node.
-    fn read_applied_digest(&self, facts: &Facts) -> Option<String> {
-        NodeMemory::read(facts).find_note(&name_subject(self))?.declared.clone()
-    }
-
-    /// For a declaration that has changed: true if `debconf` is its only attribute, so that the answers must be what has changed.
-    /// This is the only way to know that a password is new, because debconf forgets passwords.
-    fn has_only_new_answers(&self, facts: &Facts) -> bool {
-        self.declaration().attributes.as_map().is_some_and(|attributes| attributes.len() == 1)
-            && self.read_applied_digest(facts).is_some()
     }
 }

@@ -25,7 +25,8 @@ pub struct ResourceChange {
     /// Runs in place of the action. It notices more failures of `shown_code`, and reports their line. Saved plans do not cover it.
     pub checked_script: Option<String>,
     pub traits: ChangeTraits,
-    /// Runs before the action, and lets it cope with what earlier operations may have brought. Saved plans do not cover it.
+    /// Shell code that runs before the action. For example, it lets an edit be made again if a new package has just brought
+    /// the file. Saved plans do not cover it.
     pub preparation: String,
     /// A line of the plan about what is only decided when the operation runs, such as `validate`, or about a consequence.
     pub judged_then: Option<ChangeNote>,
@@ -141,13 +142,13 @@ impl ChangeNote {
 #[derive(Debug, Default)]
 pub struct LastingDifference {
     pub problem: Problem,
-    /// The texts by which the data may name its cause, the most exact one first.
+    /// Texts to search in the data, such as a setting's name, so that the problem points to the right line. The most exact comes first.
     pub subjects: Vec<String>,
     /// The resources that must not change while it lasts.
     pub blocks: Vec<ResourceId>,
-    /// The name for `--take-over`, if the user may accept the change of those resources. Then nothing else follows from it.
+    /// The name for `--take-over`, if the user may accept the change of those resources. Such a difference fails no node.
     pub consent: Option<String>,
-    /// The resources that cause it, by their normal names. If the data declares one, suil does not report it.
+    /// The resources that cause it, by their normal names. If the data declares one of them, suil ignores the difference.
     pub excused_by: Vec<ResourceId>,
 }
 
@@ -166,15 +167,16 @@ pub struct OperationAttempts {
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct CommandGuard {
     /// Shell code that ends the operation if it is no longer needed, or if a test gives no answer.
-    pub questions: String,
-    /// The command alone. It replaces the action, whose script may begin with the same tests, so that they do not run twice.
-    pub run: Option<String>,
+    pub tests: String,
+    /// Runs in place of an action whose script begins with the same tests, so that they do not run twice.
+    pub action_without_tests: Option<String>,
 }
 
 impl CommandGuard {
     /// A guard that ends the operation for the reason `why`, unless the shell command `test` succeeds.
     pub fn only_if(test: &str, why: &str) -> CommandGuard {
-        CommandGuard { questions: format!("{test} || no_longer_needed {}\n", shell::quote(why)), run: None }
+        let tests = format!("{test} || no_longer_needed {}\n", shell::quote(why));
+        CommandGuard { tests, action_without_tests: None }
     }
 
     /// The guard of a reboot that the system may not need.

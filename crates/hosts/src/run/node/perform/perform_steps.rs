@@ -258,7 +258,7 @@ impl<'a> NodeRun<'a> {
     ) -> Result<ScriptOutput, NodeFailure> {
         let attempts = operation.change.attempts;
         let limit = attempts.timeout.unwrap_or(self.runner.options.operation_limit);
-        let mut questions = operation.change.guard.as_ref().map_or(0, |guard| guard.questions.len());
+        let mut questions = operation.change.guard.as_ref().map_or(0, |guard| guard.tests.len());
         for attempt in 1.. {
             let end = OperationEnd::new(operation, self.planned_node.session.perform_step(&step, limit).await, 0.0);
             if attempt > attempts.retries || self.runner.cancellation.is_requested() || !end.has_failed_on_node() {

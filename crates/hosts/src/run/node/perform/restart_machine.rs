@@ -58,7 +58,7 @@ pub(crate) async fn restart_machine(
     }
     let [records, _] = node_run.build_journal_scripts(operation);
     let session = &mut node_run.planned_node.session;
-    let questions = operation.change.guard.as_ref().map_or("", |guard| guard.questions.as_str());
+    let questions = operation.change.guard.as_ref().map_or("", |guard| guard.tests.as_str());
     // The restart deletes the session's folder, with the changes of the list that wait there.
     let before =
         format!("{questions}{}{records}{}boot_mark\n", triggers[0].to_script(&node_run.plan.node), MemoryUpdate::FLUSH);

@@ -13,11 +13,15 @@ pub(super) async fn explain_satisfied_guard(
     operation: &Operation,
     problem: Problem,
 ) -> Problem {
-    let guard = operation.change.guard.as_ref().filter(|guard| guard.run.is_some() && !operation.is_of_stock_module());
+    let guard = operation
+        .change
+        .guard
+        .as_ref()
+        .filter(|guard| guard.action_without_tests.is_some() && !operation.is_of_stock_module());
     let Some(guard) = guard else { return problem };
 
     // Without an answer, the problem of the command itself is more important.
-    let Ok(output) = session.run("asking the command's guard again", &guard.questions, LIMIT).await else {
+    let Ok(output) = session.run("asking the command's guard again", &guard.tests, LIMIT).await else {
         return problem;
     };
     let Some(reason) = output.find_guard_refusal() else { return problem };

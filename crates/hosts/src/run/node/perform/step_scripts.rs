@@ -23,8 +23,8 @@ impl<'a> NodeRun<'a> {
         let mut step = SessionStep::new(&change.title, &change.action);
         if let Some(guard) = &change.guard {
             // They come first: a command that is no longer needed triggers nothing.
-            step.before.push_str(&guard.questions);
-            if let Some(run) = &guard.run {
+            step.before.push_str(&guard.tests);
+            if let Some(run) = &guard.action_without_tests {
                 step.action.to_mut().code = ActionCode::Script(run.clone());
             }
         }
