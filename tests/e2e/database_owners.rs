@@ -14,7 +14,7 @@ fn the_owner_of_a_database_goes_only_after_the_database_has_another_owner_or_is_
     install_package(NODE, "postgresql");
     run_on_node(NODE, "systemctl start postgresql");
     run_sql("postgres", "CREATE ROLE app");
-    for database in ["shop", "old"] {
+    for database in ["shop", "wiki"] {
         run_sql("postgres", &format!("CREATE DATABASE {database} OWNER app"));
         run_sql(database, "SET ROLE app; CREATE TABLE orders AS SELECT 7");
     }
@@ -23,7 +23,7 @@ fn the_owner_of_a_database_goes_only_after_the_database_has_another_owner_or_is_
         workspace.role(&format!(
             "modules: [resources]
 resources:
-  database old: {{server: postgresql, ensure: absent, purge: yes}}
+  database wiki: {{server: postgresql, ensure: absent, purge: yes}}
   database shop: {{server: postgresql, {shop}}}
   database_user app: {{server: postgresql, ensure: absent}}
 "
