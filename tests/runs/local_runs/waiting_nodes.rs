@@ -254,6 +254,17 @@ fn a_reader_is_named_although_its_required_lookup_has_no_value_yet() {
     assert!(applied.stderr.contains("`s` looks up `a` and has changes, but is not selected"), "{applied:?}");
 }
 
+#[test]
+fn a_reader_is_named_if_its_lookup_loses_the_selected_node() {
+    let fleet = create_fleet();
+    apply_all(&fleet).expect(0);
+
+    fleet.sandbox.write("data/roles/spare.yaml", "modules: [app]\napp: {text: spare}\n");
+    fleet.add_node("a", "role: spare");
+    let applied = fleet.suil("apply --node a --confirm").expect(0);
+    assert!(applied.stderr.contains("`s` looks up `a` and has changes, but is not selected"), "{applied:?}");
+}
+
 /// `d` looks up the web nodes through `vars` in the module `app`. The module `vault` has no lookup.
 fn create_fleet_with_reader(app_secret: &str, vault_secret: &str) -> LocalFleet {
     const APP: &str =

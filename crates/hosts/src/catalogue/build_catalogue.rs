@@ -65,9 +65,9 @@ impl Catalogue {
 
     /// Builds the entries of all nodes, only to find out who depends on whom. Includes the nodes whose required lookup
     /// has no value yet.
-    pub fn build_for_dependents(workspace: &Workspace) -> Result<Vec<NodeEntry>> {
+    pub fn build_for_dependents(workspace: &Workspace) -> Result<Catalogue> {
         let cards = select_nodes(workspace, &NodeSelection::default(), &mut Problems::new())?;
-        Ok(Catalogue::build_nodes(workspace, cards, Problems::new(), LookupCache::accepting_any_answer()).0.entries)
+        Ok(Catalogue::build_nodes(workspace, cards, Problems::new(), LookupCache::accepting_any_answer()).0)
     }
 
     /// Builds the entries of these nodes, with the problems of those that cannot be built.

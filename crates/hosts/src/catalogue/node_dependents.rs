@@ -1,7 +1,7 @@
 //! Finds the nodes that depend on others: through an address in their data, a lookup, or `after`.
 
-use super::lookup::LookupAnswer;
-use super::{NodeEntry, NodeRoles, Workspace};
+use super::lookup::{LookupAnswer, LookupResult};
+use super::{Catalogue, NodeEntry, NodeRoles, Workspace};
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::net::IpAddr;
 use std::sync::Arc;
@@ -20,6 +20,8 @@ pub struct NodeDependents {
     by_address: HashMap<String, Vec<usize>>,
     by_lookup: Vec<(Arc<LookupAnswer>, Vec<usize>)>,
     by_earlier_role: HashMap<String, Vec<usize>>,
+    /// The results of the lookups of all nodes.
+    pub reads: Vec<LookupResult>,
 }
 
 #[derive(Clone, Debug)]
@@ -87,8 +89,8 @@ fn add_reader(readers: &mut Vec<usize>, reader: usize) {
 }
 
 impl NodeDependents {
-    /// `entries` are sorted by name.
-    pub fn new(workspace: &Workspace, entries: Vec<NodeEntry>) -> NodeDependents {
+    pub fn new(workspace: &Workspace, catalogue: Catalogue) -> NodeDependents {
+        let Catalogue { entries, reads, .. } = catalogue;
         let addresses: Vec<Vec<String>> = entries.iter().map(NodeEntry::list_addresses).collect();
         let mut by_address: HashMap<String, Vec<usize>> =
             addresses.iter().flatten().map(|address| (address.clone(), Vec::new())).collect();
@@ -122,7 +124,8 @@ impl NodeDependents {
             }
         }
 
-        NodeDependents { entries, addresses, by_address, by_lookup: by_lookup.into_values().collect(), by_earlier_role }
+        let by_lookup = by_lookup.into_values().collect();
+        NodeDependents { entries, addresses, by_address, by_lookup, by_earlier_role, reads }
     }
 
     pub fn find_entry(&self, node: &str) -> Option<&NodeEntry> {
@@ -182,6 +185,12 @@ impl NodeDependents {
 
         let readers = found.into_iter().filter_map(|(reader, provider)| Some((self.entries.get(reader)?, provider)));
         readers.filter(|(entry, _)| !providers.contains_key(&*entry.name)).collect()
+    }
+
+    /// The nodes whose data has this one of `reads`.
+    pub fn list_readers_of_lookup(&self, read: &LookupResult) -> impl Iterator<Item = &NodeEntry> + use<'_> {
+        let found = self.by_lookup.iter().find(|(answer, _)| Arc::ptr_eq(answer, &read.answer));
+        found.into_iter().flat_map(|(_, readers)| readers).filter_map(|reader| self.entries.get(*reader))
     }
 
     fn link_witnesses(&self, changed: &[&str], witnesses: &[(usize, &NodeEntry)]) -> Vec<ChosenWitness> {
@@ -279,7 +288,7 @@ mod tests {
 
         let workspace = Workspace::open(folder.path()).expect("a workspace");
         let catalogue = Catalogue::build(&workspace, &NodeSelection::default()).expect("a catalogue");
-        let dependents = NodeDependents::new(&workspace, catalogue.entries);
+        let dependents = NodeDependents::new(&workspace, catalogue);
 
         for (changed, wanted) in
             [("db-1", "app-2 app-3 app-4 jobs-1 proxy"), ("db-2", "jobs-2"), ("app-5", "proxy"), ("mail", "")]

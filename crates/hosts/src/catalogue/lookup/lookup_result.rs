@@ -1,6 +1,7 @@
 //! The nodes that each lookup of a run finds, to compare them with the last run: otherwise a load balancer could lose
 //! half of its members unnoticed.
 
+use super::super::node_entry::NodeEntry;
 use super::super::workspace::Workspace;
 use super::LookupAnswer;
 use std::collections::BTreeSet;
@@ -18,7 +19,7 @@ pub struct LookupResult {
     pub(super) place: Place,
     /// The values of `same` that its readers share.
     pub(super) group: String,
-    pub(super) answer: Arc<LookupAnswer>,
+    pub(in crate::catalogue) answer: Arc<LookupAnswer>,
 }
 
 impl LookupResult {
@@ -72,6 +73,12 @@ impl LookupResult {
         let names: Vec<&str> = workspace.node_names().collect();
         let name = |number: u32| names.get(number as usize).map(|name| (*name).to_owned());
         self.answer.nodes().into_iter().filter_map(name).collect()
+    }
+
+    /// False if the lookup has no value of this node, and does not ask its facts either.
+    pub fn reads_node(&self, entry: &NodeEntry) -> bool {
+        !self.answer.range_of_node(entry.number).is_empty()
+            || self.answer.list_source_nodes().any(|node| node == &*entry.name)
     }
 
     /// The nodes that may have values, once their facts are read.

@@ -9,6 +9,7 @@ use crate::catalogue::{
 use crate::node::SessionContext;
 use crate::plan::{FactOutlook, ModuleFilter};
 use crate::run::read::read_sources::{SourceRequests, read_source};
+use crate::run::record::lookup_record::visit_last_results;
 use crate::run::rounds::PlanResults;
 use crate::run::{HostRunContext, HostRunOptions, HostRunner, prepare_usable_nodes};
 use std::collections::{BTreeMap, BTreeSet};
@@ -87,9 +88,16 @@ impl HostRunner {
         let providers = Vec::from_iter(changing.iter().filter_map(|node| dependents.find_entry(node)));
         let modules = &self.context.modules;
 
+        let is_left_out = |entry: &NodeEntry| {
+            !is_selected(&entry.name) && planned_run.may_be_witness(entry, &self.context, &self.options)
+        };
+
+        let mut former = self.find_former_readers(dependents, &providers);
+        former.retain(|_, reader| is_left_out(reader.entry));
+
         let mut readers = Vec::new();
         for (entry, provider) in dependents.list_readers(&changing) {
-            if is_selected(&entry.name) || !planned_run.may_be_witness(entry, &self.context, &self.options) {
+            if !is_left_out(entry) || former.contains_key(&*entry.name) {
                 continue;
             }
 
@@ -106,6 +114,28 @@ impl HostRunner {
                 readers.push(reader);
             }
         }
+        readers.extend(former.into_values());
+        readers
+    }
+
+    /// The nodes whose lookups found one of the `providers` in the last run, and no longer select it. They may still let it in.
+    fn find_former_readers<'a>(
+        &self,
+        dependents: &'a NodeDependents,
+        providers: &[&'a NodeEntry],
+    ) -> BTreeMap<&'a str, UnselectedReader<'a>> {
+        let mut readers = BTreeMap::new();
+        visit_last_results(&self.context.workspace, &dependents.reads, |read, before| {
+            let before = BTreeSet::from_iter(before.iter().copied());
+            let lost = providers.iter().copied().find(|node| before.contains(&*node.name) && !read.reads_node(node));
+            let Some(lost) = lost else { return };
+
+            for entry in dependents.list_readers_of_lookup(read).filter(|entry| entry.environment == lost.environment) {
+                let own = entry.modules.iter().filter(|module| !self.context.modules.stays_with_ansible(module));
+                let (modules, outlook) = (own.cloned().collect(), FactOutlook::MayChange);
+                readers.insert(&*entry.name, UnselectedReader { entry, provider: &lost.name, modules, outlook });
+            }
+        });
         readers
     }
 

@@ -47,21 +47,29 @@ fn read_past_lookups(workspace: &Workspace) -> impl Iterator<Item = IndexMap<Str
     })
 }
 
-/// Warns of every lookup that finds fewer nodes than in the last run that had it.
-pub fn warn_of_shrunken_lookups(workspace: &Workspace, reads: &[LookupResult]) -> Problems {
+/// Calls `visit` with each lookup that an earlier run had, and with the nodes that it found in the last such run.
+pub fn visit_last_results(
+    workspace: &Workspace,
+    reads: &[LookupResult],
+    mut visit: impl FnMut(&LookupResult, &[&str]),
+) {
     let mut open: BTreeMap<String, Vec<&LookupResult>> = BTreeMap::new();
     reads.iter().for_each(|read| open.entry(read.key()).or_default().push(read));
-    let mut warnings = Problems::new();
+
     for found in read_past_lookups(workspace) {
         for (key, nodes) in &found {
             let before: Vec<&str> = nodes.as_list().unwrap_or_default().iter().filter_map(PlainValue::as_str).collect();
-            for read in open.remove(key).into_iter().flatten() {
-                warnings.extend(read.warn_if_fewer(workspace, &before));
-            }
+            open.remove(key).into_iter().flatten().for_each(|read| visit(read, &before));
         }
         if open.is_empty() {
             break;
         }
     }
+}
+
+/// Warns of every lookup that finds fewer nodes than in the last run that had it.
+pub fn warn_of_shrunken_lookups(workspace: &Workspace, reads: &[LookupResult]) -> Problems {
+    let mut warnings = Problems::new();
+    visit_last_results(workspace, reads, |read, before| warnings.extend(read.warn_if_fewer(workspace, before)));
     warnings
 }
