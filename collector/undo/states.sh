@@ -1,6 +1,7 @@
 # shellcheck shell=sh disable=SC2154,SC2030,SC2031,SC2034
 # (The files of undo/ share their variables. Subshells keep their own.)
-# Saves and restores everything that is not a path. Each type of state has two functions, in `states.sh` of its subject:
+# Saves and restores everything that is not a path. Each type of state has a row in `TYPES` of `plan/undo/restore_states.rs`, and
+# two functions in `states.sh` of its subject:
 #
 #   state_read_TYPE KEY      prints lines `NAME<tab>VALUE`, and nothing if the thing does not exist. It fails if that is not known.
 #                            A value is a secret if its name begins with `!`. The line `stays<tab>WHY` forbids to remove the thing.

@@ -101,6 +101,7 @@ const PROGRAM_NODES: [&str; 5] = ["checkout", "fetch", "packages", "python", "re
 const SERVICE_NODES: [&str; 4] = ["databases", "services", "timers", "units"];
 
 fn check_containers(is_included: fn(&str) -> bool) {
+    assert!(TABLE.iter().any(|kind| is_chosen("KINDS", kind.name)), "KINDS names no kind of the table");
     let chosen = TABLE.iter().filter(|kind| is_chosen("KINDS", kind.name)).map(Example::read);
     let mut names: Vec<String> =
         chosen.map(|example| example.node().to_owned()).filter(|name| is_included(name)).collect();
