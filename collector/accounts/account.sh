@@ -1,13 +1,18 @@
 # shellcheck shell=sh
 # Changes users and groups.
 
+# checked_awk ARG…: fails if the output cannot be written. The awk of BusyBox would succeed, and leave half a file on a full disk.
+checked_awk() (
+    checked_text=$(awk "$@" && echo .) && printf %s "${checked_text%.}"
+)
+
 # Sets field NUMBER in the line of NAME in a colon-separated file, if there is no tool for it (busybox).
 colon_set() {
     # Only the environment passes backslashes unchanged.
     COLON_NAME=$2 COLON_VALUE=$4
     export COLON_NAME COLON_VALUE
     # shellcheck disable=SC2016
-    rewrite "$1" awk -F: -v OFS=: -v field="$3" '$1 == ENVIRON["COLON_NAME"] { $field = ENVIRON["COLON_VALUE"] } { print }' "$1"
+    rewrite "$1" checked_awk -F: -v OFS=: -v field="$3" '$1 == ENVIRON["COLON_NAME"] { $field = ENVIRON["COLON_VALUE"] } { print }' "$1"
     unset COLON_NAME COLON_VALUE
 }
 
@@ -114,25 +119,38 @@ user_set_shadow() {
 # a user who got another number. The number is also free as a gid, so that useradd gives it to the user's own group.
 # The owner of the new user's own home is its earlier self.
 user_find_safe_uid() {
-    user_left=$({
-        find /home/ -xdev -maxdepth 1 \( -nouser -o -nogroup \) -exec stat -c '%u %g' {} +
-        find /var/lib/ /var/log/ /var/spool/ /var/www/ /var/opt/ /srv/ /opt/ -xdev -maxdepth 2 \( -nouser -o -nogroup \) -prune -exec stat -c '%u %g' {} +
-    } 2>/dev/null | grep -v -e "^$(stat -c %u -- "${user_home:-/home/$user_name}" 2>/dev/null) ") || return 1
+    # With -nouser, find would search the account database for each path.
+    user_owners=$({
+        find /home/ -xdev -maxdepth 1 \( ! -user 0 -o ! -group 0 \) -exec stat -c '%u:%g' {} +
+        find /var/lib/ /var/log/ /var/spool/ /var/www/ /var/opt/ /srv/ /opt/ -xdev -maxdepth 2 \( ! -user 0 -o ! -group 0 \) -exec stat -c '%u:%g' {} +
+    } 2>/dev/null | grep -v -e "^$(stat -c %u -- "${user_home:-/home/$user_name}" 2>/dev/null):") || return 1
 
     # As useradd does, people get the number after the highest one, and system accounts count down.
-    printf '%s\n' "$user_left" | tr ' ' '\n' | awk -F : -v is_system="$user_system" '
+    printf '%s\n' "$user_owners" | awk -F : -v is_system="$user_system" '
+        # True if one of these owners is in the range, and is known neither locally nor to a directory service.
+        function has_stray(owners, local_numbers, database,    number, numbers, count) {
+            for (number in owners) {
+                if (number + 0 < first || number + 0 > last || number in local_numbers) continue
+                numbers = numbers " " number
+                if (++count % 100) continue
+                if (system("getent " database numbers " >/dev/null")) return 1
+                numbers = ""
+            }
+            return numbers != "" && system("getent " database numbers " >/dev/null")
+        }
         BEGIN {
             limit["UID_MIN"] = 1000; limit["UID_MAX"] = 60000; limit["SYS_UID_MIN"] = 101; limit["SYS_UID_MAX"] = 999
             while ((getline line <"/etc/login.defs") > 0) if (split(line, words, " ") > 1 && words[1] in limit) limit[words[1]] = words[2] + 0
             prefix = is_system == "no" ? "" : "SYS_"
             first = limit[prefix "UID_MIN"]; last = limit[prefix "UID_MAX"]; highest = first - 1
         }
-        NF == 1 { is_taken[$1] = 1; has_left = has_left || $1 >= first && $1 <= last; next }
-        FILENAME == "/etc/group" { is_taken[$3] = 1; next }
-        { is_taken[$3] = 1; if ($3 > highest && $3 <= last) highest = $3 + 0 }
+        FILENAME == "/etc/group" { is_taken[$3] = local_gids[$3] = 1; next }
+        FILENAME == "/etc/passwd" { is_taken[$3] = local_uids[$3] = 1; if ($3 > highest && $3 <= last) highest = $3 + 0; next }
+        { is_taken[$1] = is_taken[$2] = file_uids[$1] = file_gids[$2] = 1 }
         END {
+            if (!has_stray(file_uids, local_uids, "passwd") && !has_stray(file_gids, local_gids, "group")) exit 1
             step = prefix == "" ? 1 : -1
-            for (uid = step > 0 ? highest + 1 : last; has_left && uid >= first && uid <= last; uid += step)
+            for (uid = step > 0 ? highest + 1 : last; uid >= first && uid <= last; uid += step)
                 if (!(uid in is_taken) && system("getent passwd " uid " >/dev/null")) { print uid; exit }
             exit 1
         }' - /etc/passwd /etc/group
@@ -175,7 +193,7 @@ user_set_plain() {
     done
     IFS=$user_ifs
     # shellcheck disable=SC2016
-    rewrite /etc/group awk -F: -v OFS=: -v name="$user_name" -v groups="$user_groups" -v only="$user_only" '
+    rewrite /etc/group checked_awk -F: -v OFS=: -v name="$user_name" -v groups="$user_groups" -v only="$user_only" '
         function without(list,    n, i, part, out) {
             n = split(list, part, ",")
             out = ""
@@ -222,7 +240,7 @@ user_password() {
         return
     fi
     # shellcheck disable=SC2016
-    rewrite /etc/shadow awk -F: -v OFS=: \
+    rewrite /etc/shadow checked_awk -F: -v OFS=: \
         'NR == FNR { name = $1; hash = substr($0, length(name) + 2); next } $1 == name { $2 = hash } { print }' "$1" /etc/shadow
 }
 
@@ -246,7 +264,7 @@ user_remove() {
 # user_drop_lines NAME: removes the account on a node without userdel.
 user_drop_lines() {
     # shellcheck disable=SC2016
-    rewrite /etc/group awk -F: -v OFS=: -v name="$1" '{
+    rewrite /etc/group checked_awk -F: -v OFS=: -v name="$1" '{
         n = split($4, part, ",")
         $4 = ""
         for (i = 1; i <= n; i++) if (part[i] != name) $4 = $4 ($4 == "" ? "" : ",") part[i]
@@ -259,7 +277,7 @@ user_drop_lines() {
 # Removes the line of NAME from FILE.
 colon_drop() {
     # shellcheck disable=SC2016
-    rewrite "$1" awk -F: -v name="$2" '$1 != name' "$1"
+    rewrite "$1" checked_awk -F: -v name="$2" '$1 != name' "$1"
 }
 
 # group_set NAME GID SYSTEM [MEMBERS]: GID may be empty; MEMBERS, separated by commas, replace the current ones.

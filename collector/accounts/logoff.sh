@@ -5,12 +5,8 @@
 # user_let_go NAME: locks the account and its keys, ends the user's sessions, and waits for the end of their processes.
 # Fails if suil itself is logged in as the user, and then changes nothing.
 user_let_go() {
-    go_uid='' go_home=''
-    while IFS=: read -r go_word _ go_number _ _ go_path _; do
-        [ "$go_word" = "$1" ] || continue
-        go_uid=$go_number go_home=$go_path
-        break
-    done </etc/passwd
+    go_found=$(awk -F : -v name="$1" '$1 "" == name { print $3 ":" $6; exit }' /etc/passwd)
+    go_uid=${go_found%%:*} go_home=${go_found#*:}
     case $go_uid in '' | 0 | *[!0-9]*) return 0 ;; esac
     if user_owns_session; then fail "suil itself is logged in as $1: set another ssh_user first"; fi
     user_lock "$1"

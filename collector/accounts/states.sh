@@ -16,15 +16,14 @@ state_read_group() {
 # account_list_numbers: prints the owner of each uid and gid as a state. An account must not return to a number that another has taken.
 account_list_numbers() {
     printf '@numbers\t-\n'
-    while IFS=: read -r account_name _ account_3 _; do state_line "uid $account_3" "$account_name"; done </etc/passwd
-    while IFS=: read -r account_name _ account_3 _; do state_line "gid $account_3" "$account_name"; done </etc/group
+    awk -F : '$1 != "" { print (FILENAME == "/etc/passwd" ? "uid " : "gid ") $3 "\t" $1 }' /etc/passwd /etc/group
 }
 
 # account_read user|group NAME FILE…: the state of a user includes the group of the same name.
 account_read() {
     account_kind=$1 account_name=$2 account_secret='' account_subuid='' account_subgid=''
     shift 2
-    account_found=$(grep -sHF -e "$account_name" -- "$@" /etc/group /etc/gshadow) || :
+    account_found=$(account_select_lines "$@" /etc/group /etc/gshadow) || return 1
     while IFS=: read -r account_file account_first account_2 account_3 account_4 account_rest; do
         if [ "$account_file" = /etc/group ]; then account_print_members; fi
         [ "$account_first" != "$account_name" ] || account_print_line
@@ -34,6 +33,20 @@ END
     state_line '!group password' "$account_secret"
     state_line subuid "${account_subuid# }"
     state_line subgid "${account_subgid# }"
+}
+
+# account_select_lines FILE…: prints the lines of account_name, each after its file and a colon. For a user, it adds the groups that list
+# the user, without their other members. A file may be missing.
+account_select_lines() {
+    ACCOUNT=$account_name awk -v kind="$account_kind" 'BEGIN {
+        name = ENVIRON["ACCOUNT"]
+        for (at = 1; at < ARGC; at++) while ((getline line <ARGV[at]) > 0) {
+            if (!index(line, name)) continue
+            split(line, fields, ":")
+            if (index(line, name ":") == 1) print ARGV[at] ":" line
+            else if (kind == "user" && ARGV[at] == "/etc/group" && index("," fields[4] ",", "," name ",")) print ARGV[at] ":" fields[1] ":::" name
+        }
+    }' "$@"
 }
 
 account_print_line() {
@@ -67,11 +80,11 @@ account_print_members() {
     if [ "$account_kind" = user ]; then
         case ,$account_4, in *",$account_name,"*) state_line "member of $account_first" yes ;; esac
     elif [ "$account_first" = "$account_name" ]; then
-        account_list=$account_4,
-        while [ -n "${account_list#,}" ]; do
-            state_line "member ${account_list%%,*}" yes
-            account_list=${account_list#*,}
-        done
+        (
+            IFS=,
+            set -f
+            for account_member in $account_4; do state_line "member $account_member" yes; done
+        )
     fi
 }
 
@@ -161,20 +174,17 @@ account_restore_member() {
 
 # account_with_member FILE GROUP USER yes|'': prints FILE with or without the user in GROUP, or in any group if that is empty.
 account_with_member() {
-    while IFS= read -r account_line || [ -n "$account_line" ]; do
-        case $account_line in "${2:-${account_line%%:*}}":*:*:*)
-            account_list=,${account_line##*:},
-            case $4$account_list in
-            yes*",$3,"*) ;;
-            yes*) account_list=${account_list%,},$3, ;;
-            *",$3,"*) account_list=${account_list%%",$3,"*},${account_list#*",$3,"} ;;
-            esac
-            account_list=${account_list#,} && account_list=${account_list#,}
-            account_line=${account_line%:*}:${account_list%,}
-            ;;
-        esac
-        printf '%s\n' "$account_line" || return 1
-    done <"$1"
+    GROUP=$2 MEMBER=$3 checked_awk -F : -v OFS=: -v is_wanted="$4" '
+        NF >= 4 && (ENVIRON["GROUP"] == "" || $1 == ENVIRON["GROUP"] "") {
+            list = "," $NF ","
+            at = index(list, "," ENVIRON["MEMBER"] ",")
+            if (is_wanted != "" && !at) $NF = $NF ($NF == "" ? "" : ",") ENVIRON["MEMBER"]
+            if (is_wanted == "" && at) {
+                list = substr(list, 1, at) substr(list, at + length(ENVIRON["MEMBER"]) + 2)
+                $NF = length(list) > 2 ? substr(list, 2, length(list) - 2) : ""
+            }
+        }
+        { print }' "$1"
 }
 
 # account_join NAME…: sets account_line to these wanted values, with colons between them.
@@ -196,13 +206,13 @@ account_write() {
 account_with_line() {
     account_new=${3:+$2:$3$lib_newline}
     case $1 in /etc/sub*) account_new=$(for account_first in $3; do printf '%s:%s\n' "$2" "$account_first"; done && echo .) && account_new=${account_new%.} ;; esac
-    while IFS= read -r account_old || [ -n "$account_old" ]; do
-        case $account_old in
-        "$2":*) printf %s "$account_new" && account_new='' ;;
-        *) printf '%s\n' "$account_old" ;;
-        esac || return 1
-    done <"$1"
-    printf %s "$account_new"
+
+    # The line may have a hash, and all users can read the arguments of processes.
+    printf %s "$account_new" | ACCOUNT=$2 checked_awk '
+        is_new { lines = lines $0 "\n"; next }
+        index($0, ENVIRON["ACCOUNT"] ":") == 1 { printf "%s", lines; lines = ""; next }
+        { print }
+        END { printf "%s", lines }' is_new=1 - is_new=0 "$1"
 }
 
 account_flush() {

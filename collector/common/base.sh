@@ -79,20 +79,15 @@ passwd_of() {
     return 2
 }
 
-# home_of USER [LINES]: sets home, uid and gid; the status is that of passwd_of. LINES are lines of the database that
-# have already been read.
+# home_of USER: sets home, uid and gid; the status is that of passwd_of.
 home_of() {
-    home_newline='
-'
-    home_line=$home_newline${2:-}
-    case $home_line in
-    *"$home_newline$1:"*)
-        home_line=${home_line#*"$home_newline$1:"}
-        home_line=$1:${home_line%%"$home_newline"*}
-        ;;
-    *) home_line=$(passwd_of "$1") || return $? ;;
-    esac
-    home_line=${home_line#*:*:}
+    home_line=$(passwd_of "$1") || return $?
+    home_from_fields "${home_line#*:}"
+}
+
+# home_from_fields FIELDS: the same for a line of the account database without the name.
+home_from_fields() {
+    home_line=${1#*:}
     # shellcheck disable=SC2034 # for those who ask
     uid=${home_line%%:*}
     home_line=${home_line#*:}

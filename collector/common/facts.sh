@@ -83,25 +83,23 @@ facts_tool() {
 # facts_authorized_keys ID USER…: account (present, missing), home, and the content of ~/.ssh/authorized_keys.
 # `key_files`, if sshd may read others: see sshd_list_key_files. `unsafe`: see sshd_find_unsafe_path.
 facts_authorized_keys() {
-    fact_at=0 fact_all='' fact_lines='' fact_count=0
+    fact_at=0 fact_all='' fact_count=0
     for fact_word; do
         fact_at=$((fact_at + 1))
-        [ "$((fact_at % 2))" = 0 ] || continue
-        if known_line /etc/passwd "$fact_word"; then
-            fact_lines=$fact_lines$fact_word:$known_line$fact_newline
-        else
+        if [ "$((fact_at % 2))" = 0 ] && ! known_line /etc/passwd "$fact_word"; then
             fact_all="$fact_all \"\${$fact_at}\"" fact_count=$((fact_count + 1))
         fi
     done
     # One call for all other users; missing ones are requested separately.
     if [ "$fact_count" -ge 2 ] && need getent; then
-        eval "fact_lines=\$fact_lines\$(getent passwd --$fact_all 2>/dev/null)" || :
+        eval "fact_lines=\$(getent passwd --$fact_all 2>/dev/null)" || :
+        index_add_lines directory_user : "$fact_lines"
     fi
     fact_has_key_files=no
     ! sshd_has_key_files || fact_has_key_files=yes
     fact_stat_keys "$@"
     while [ $# -ge 2 ]; do
-        home_of "$2" "$fact_lines" && fact_status=0 || fact_status=$?
+        { fact_find_read_home "$2" || home_of "$2"; } && fact_status=0 || fact_status=$?
         if [ "$fact_status" = 0 ]; then
             fact_path=$home/.ssh/authorized_keys
             if [ -e "$fact_path" ] && [ ! -r "$fact_path" ]; then
@@ -128,27 +126,40 @@ $fact_stats
 END
 }
 
-# fact_stat_keys ID USER…: sets fact_stats to three lines for each of these users who is in fact_lines and has keys, with one
-# call of stat. fact_listed names them.
+# fact_find_read_home USER: as home_of, but only for the users whose lines have been read.
+fact_find_read_home() {
+    if known_line /etc/passwd "$1"; then
+        home_from_fields "$known_line"
+    else
+        index_get directory_user "$1" && home_from_fields "$index_value"
+    fi
+}
+
+# fact_stat_keys ID USER…: sets fact_stats to three lines for each of these users whose line has been read and who has keys, with one
+# call of stat. The table fact_listed names them.
 fact_stat_keys() {
-    fact_at=0 fact_listed=: fact_stats=''
-    for fact_word; do
-        shift
-        fact_at=$((fact_at + 1))
-        [ "$((fact_at % 2))" = 0 ] || continue
-        case $fact_newline$fact_lines in *"$fact_newline$fact_word:"*) ;; *) continue ;; esac
-        if home_of "$fact_word" "$fact_lines" && [ -f "$home/.ssh/authorized_keys" ]; then
-            fact_listed=$fact_listed$fact_word:
-            set -- "$@" "$home" "$home/.ssh" "$home/.ssh/authorized_keys"
+    fact_listed=keys_$1 fact_paths='' fact_stats=''
+    while [ $# -ge 2 ]; do
+        if fact_find_read_home "$2" && [ -f "$home/.ssh/authorized_keys" ]; then
+            index_add_new "$fact_listed" "$2" || :
+            fact_paths=$fact_paths$home$fact_newline
         fi
+        shift 2
     done
-    [ $# = 0 ] || fact_stats=$(stat -Lc '%s %U %G %a %n' -- "$@" 2>/dev/null) || :
+    [ -n "$fact_paths" ] || return 0
+
+    fact_stats=$(
+        IFS=$fact_newline
+        set -f
+        # shellcheck disable=SC2046 # one path on each line
+        stat -Lc '%s %U %G %a %n' -- $(for home in $fact_paths; do printf '%s\n' "$home" "$home/.ssh" "$home/.ssh/authorized_keys"; done) 2>/dev/null
+    ) || :
 }
 
 # fact_keys_file USER: the fields `content` and `unsafe` for fact_path. Descriptor 4 has the rest of fact_stats.
 fact_keys_file() {
     fact_home='' fact_inner='' fact_file=''
-    case $fact_listed in *":$1:"*) { IFS= read -r fact_home && IFS= read -r fact_inner && IFS= read -r fact_file; } <&4 || : ;; esac
+    ! index_get "$fact_listed" "$1" || { IFS= read -r fact_home && IFS= read -r fact_inner && IFS= read -r fact_file; } <&4 || :
     fact_size=${fact_file%% *}
     # The lines are about other paths if a file has come or gone in the meantime.
     if [ "${fact_home#* * * * }:${fact_inner#* * * * }:${fact_file#* * * * }" = "$home:$home/.ssh:$fact_path" ]; then
@@ -221,6 +232,23 @@ facts_none() {
         fact_unknown "$1" "$facts_words"
         shift "$facts_step"
     done
+}
+
+# facts_in_batches FUNCTION WORDS ARG…: calls it with at most this number of arguments at a time. It is for the functions that cut
+# each answer from one text, and so copy the rest of that text for each request.
+facts_in_batches() {
+    local batch_function="$1" batch_size="$2" batch_arguments='' batch_at=0
+    shift 2
+    while [ "$batch_at" -lt "$batch_size" ]; do
+        batch_at=$((batch_at + 1))
+        batch_arguments="$batch_arguments \"\${$batch_at}\""
+    done
+
+    while [ $# -gt "$batch_size" ]; do
+        eval "$batch_function$batch_arguments"
+        shift "$batch_size"
+    done
+    "$batch_function" "$@"
 }
 
 # Sets facts_names to the arguments of all requests, which have one argument each.

@@ -49,8 +49,8 @@ managed_claim_paths() {
 
 managed_exists() {
     case $1 in passwd:* | group:*)
-        while IFS=: read -r managed_account _; do [ "$managed_account" != "${1#*:}" ] || return 0; done <"/etc/${1%%:*}"
-        return 1
+        awk -F : -v name="${1#*:}" '$1 "" == name { found = 1; exit } END { exit !found }' "/etc/${1%%:*}"
+        return
         ;;
     esac
     [ -e "$1" ] || [ -L "$1" ]

@@ -104,7 +104,7 @@ fact_mounts() {
 # of home_sharing.
 facts_leaving_home() {
     while [ $# -ge 3 ]; do
-        if known_line /etc/passwd "$2" && home_of "$2" "$2:$known_line" && [ "$home" != "$3" ] && home_trim; then
+        if known_line /etc/passwd "$2" && home_from_fields "$known_line" && [ "$home" != "$3" ] && home_trim; then
             fact_mounts "$1" "$home" "shared=$(home_sharing "$2")"
         else
             fact "$1" mounts=
@@ -127,8 +127,13 @@ home_sharing() (
     fi
     cd -P -- "$home" 2>/dev/null || exit 0
     home_real=${PWD%/}
-    while IFS=: read -r home_other _ _ _ _ home_path _; do
+    set -f
+    IFS=$lib_newline
+    # `read` would need a system call for each byte.
+    # shellcheck disable=SC2013
+    for home_line in $(cut -d : -f 1,6 /etc/passwd); do
+        home_other=${home_line%%:*} home_path=${home_line#*:}
         if [ "$home_other" = "$1" ] || ! cd -P -- "/${home_path#/}" 2>/dev/null; then continue; fi
         case $PWD/ in "$home_real"/*) printf '%s\n' "$home contains the home of $home_other" && break ;; esac
-    done </etc/passwd
+    done
 )

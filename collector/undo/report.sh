@@ -7,7 +7,7 @@
 #   nothing for a missing path
 #   `@TYPE KEY`, followed by the lines of the state, or by `@unread`
 journal_describe() (
-    journal_run=$1 journal_when=$2 journal_seen=$lib_newline journal_status=0
+    journal_run=$1 journal_when=$2 journal_status=0
     journal_field="\([^$fact_tab]*\)"
     journal_items=$(sed -n -e "s/^[0-9]*${fact_tab}path$fact_tab$journal_field.*/\1/p" \
         -e "s/^[0-9]*${fact_tab}state$fact_tab/@/p" \
@@ -38,8 +38,8 @@ journal_describe_items() {
 
 # journal_describe_state 'TYPE KEY FILE': a state may have its own account of what the run has left.
 journal_describe_state() {
-    case $journal_seen in *"$lib_newline${1%"$fact_tab"*}$lib_newline"*) return 0 ;; esac
-    journal_seen=$journal_seen${1%"$fact_tab"*}$lib_newline journal_key=${1#*"$fact_tab"}
+    index_add_new described "${1%"$fact_tab"*}" || return 0
+    journal_key=${1#*"$fact_tab"}
     printf '@%s\n' "${1%"$fact_tab"*}" || return 1
     if [ "$journal_when" = after ] && [ -f "$journal_run/${1##*"$fact_tab"}-after" ]; then
         cat -- "$journal_run/${1##*"$fact_tab"}-after"

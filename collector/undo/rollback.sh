@@ -41,24 +41,22 @@ END
 }
 
 # journal_select FOLDER ID…: prints the records of these operations. Of a state, only the earliest record is needed.
-journal_select() {
-    [ -f "$1/log" ] || return 0
+journal_select() (
+    [ -f "$1/log" ] || exit 0
     journal_file=$1/log
     shift
-    journal_ids=" $* " journal_seen=$lib_newline
+    for journal_id; do index_add_new chosen "$journal_id" || :; done
+
     while IFS= read -r journal_line; do
-        case $journal_ids in *" ${journal_line%%"$fact_tab"*} "*) ;; *) continue ;; esac
+        index_get chosen "${journal_line%%"$fact_tab"*}" || continue
         journal_key=${journal_line#*"$fact_tab"}
         case $journal_key in
         state"$fact_tab"checkout"$fact_tab"*) ;; # see checkout_save_adjusted_files
-        state"$fact_tab"*)
-            case $journal_seen in *"$lib_newline${journal_key%"$fact_tab"*}$lib_newline"*) continue ;; esac
-            journal_seen=$journal_seen${journal_key%"$fact_tab"*}$lib_newline
-            ;;
+        state"$fact_tab"*) index_add_new selected "${journal_key%"$fact_tab"*}" || continue ;;
         esac
         printf '%s\n' "$journal_line"
     done <"$journal_file"
-}
+)
 
 journal_roll_back_record() {
     case $journal_phase:$journal_type:$1:$2 in

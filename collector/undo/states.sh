@@ -30,8 +30,14 @@ state_line() {
 state_get() {
     state_value=$lib_newline${2-$state_wanted}
     case $state_value in *"$lib_newline$1$fact_tab"*) ;; *) state_value='' && return 1 ;; esac
-    state_value=${state_value#*"$lib_newline$1$fact_tab"}
-    state_value=${state_value%%"$lib_newline"*}
+
+    # A group has a line for each member, and `${state_value#*NAME}` would take dash the square of their number.
+    local IFS="$lib_newline" state_flags="$-" state_candidate
+    set -f
+    for state_candidate in $state_value; do
+        case $state_candidate in "$1$fact_tab"*) state_value=${state_candidate#*"$fact_tab"} && break ;; esac
+    done
+    case $state_flags in *f*) ;; *) set +f ;; esac
 }
 
 # state_has_changed NAME…: true if one of these lines differs.

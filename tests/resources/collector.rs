@@ -7,6 +7,7 @@ mod effect_facts;
 mod file_actions;
 mod links_of_others;
 mod managed_list;
+mod many_accounts;
 mod offered_versions;
 mod other_tools;
 mod other_users;

@@ -3,18 +3,46 @@
 # since `read` needs a system call for each byte. Needs common/facts.sh and common/managed-list.sh.
 
 # known_line FILE NAME: finds the line of FILE that begins with `NAME:`, and sets known_line to the rest of that line. Fails
-# if no line does. `${known_lines#*…}` would take dash much longer, since its time grows with the square of the text.
+# if no line does.
 known_line() {
+    known_index
+    index_get "${1#/etc/}" "$2" || :
+    known_line=$index_value
+    [ -n "$known_line" ]
+}
+
+# Fills the tables `passwd`, `group` and `shadow` by name, `gid` with lines `GID:GROUP`, and `member` with lines `USER:GROUP`.
+known_index() {
+    [ -z "${known_is_indexed:-}" ] || return 0
     known_read
-    known_line='' known_ifs=$IFS
+    known_is_indexed=yes known_ifs=$IFS
     IFS=$fact_newline
     set -f
     for known_word in $known_lines; do
-        case $known_word in "$1:$2:"*) known_line=${known_word#"$1:$2:"} && break ;; esac
+        case $known_word in
+        /etc/passwd:*) known_table=passwd ;;
+        /etc/group:*) known_table=group ;;
+        /etc/shadow:*) known_table=shadow ;;
+        # The list of managed resources comes last.
+        *) break ;;
+        esac
+        known_word=${known_word#*:}
+        index_add "$known_table" "${known_word%%:*}" "$known_word"
+        [ "$known_table" != group ] || known_index_group "$known_word"
     done
     set +f
     IFS=$known_ifs
-    [ -n "$known_line" ]
+}
+
+# known_index_group LINE
+known_index_group() {
+    case $1 in *:*:*:*) ;; *) return 0 ;; esac
+    known_gid=${1#*:*:} known_group=${1%%:*}
+    index_add gid "${known_gid%%:*}" "${known_gid%%:*}:$known_group"
+
+    IFS=,
+    for known_member in ${known_gid#*:}; do index_add member "$known_member" "$known_member:$known_group"; done
+    IFS=$fact_newline
 }
 
 # Sets known_lines to the lines of the files, each with `PATH:` before it. Without the lines of /etc/shadow that have a

@@ -57,30 +57,38 @@ facts_account() {
 # ID NAME: whether a file that sudo reads after /etc/sudoers.d/NAME has a rule for a group or for everyone, without
 # NOPASSWD.
 facts_sudoers_after() {
+    facts_find_last_sudoers "$@"
+    facts_word=
+    if [ -n "$facts_found" ]; then
+        # sudo-rs does not know all settings.
+        # For root, it also looks up the name of the node, and would wait for a silent name server.
+        case $(RES_OPTIONS=attempts:0 sudo --version 2>&1) in sudo-rs*) facts_word=sudo-rs ;; esac
+    fi
+
     while [ $# -ge 2 ]; do
-        facts_value=no facts_found=no
-        for facts_file in "${sudoers_folder:-/etc/sudoers.d}"/*; do
-            facts_word=${facts_file##*/}
-            if [ "$facts_word" = "$2" ]; then facts_found=yes && continue; fi
-            # The place of a file that does not exist yet is determined by its name.
-            if [ "$facts_found" = no ] && ! facts_is_after "$facts_word" "$2"; then continue; fi
-            case $facts_word in *.* | *~) continue ;; esac
-            [ -r "$facts_file" ] || continue
-            while IFS= read -r facts_line || [ -n "$facts_line" ]; do
-                case $facts_line in
-                    *NOPASSWD*) ;;
-                    %*=* | ALL[\ \	]*=*) facts_value=yes ;;
-                esac
-            done <"$facts_file"
-        done
-        facts_word=
-        if [ "$facts_value" = yes ]; then
-            # sudo-rs does not know all settings.
-            # For root, it also looks up the name of the node, and would wait for a silent name server.
-            case $(RES_OPTIONS=attempts:0 sudo --version 2>&1) in sudo-rs*) facts_word=sudo-rs ;; esac
-        fi
-        fact "$1" "rules=$facts_value" "tool=$facts_word"
+        if facts_is_after "$facts_found" "$2"; then fact "$1" rules=yes "tool=$facts_word"; else fact "$1" rules=no tool=; fi
         shift 2
+    done
+}
+
+# facts_find_last_sudoers ID NAME…: sets facts_found to the name of the last file with such a rule, if it comes after one of the NAMEs.
+facts_find_last_sudoers() {
+    facts_name=${2:-} facts_found=''
+    while [ $# -ge 2 ]; do
+        ! facts_is_after "$facts_name" "$2" || facts_name=$2
+        shift 2
+    done
+
+    for facts_file in "${sudoers_folder:-/etc/sudoers.d}"/*; do
+        facts_word=${facts_file##*/}
+        case $facts_word in *.* | *~) continue ;; esac
+        if [ ! -r "$facts_file" ] || ! facts_is_after "$facts_word" "$facts_name"; then continue; fi
+        while IFS= read -r facts_line || [ -n "$facts_line" ]; do
+            case $facts_line in
+                *NOPASSWD*) ;;
+                %*=* | ALL[\ \	]*=*) facts_found=$facts_word ;;
+            esac
+        done <"$facts_file"
     done
 }
 
@@ -98,10 +106,10 @@ facts_user_home() {
     if [ "$facts_there" = "$facts_home" ] || [ -z "$facts_there" ]; then
         facts_there=
     elif [ -d "$facts_there" ]; then
-        facts_value=
-        while IFS=: read -r facts_word _ facts_number _ _ facts_rest _; do
-            if [ "$facts_rest" = "$facts_there" ] && [ "$facts_number" != "$facts_uid" ]; then facts_value="home of $facts_word"; fi
-        done </etc/passwd
+        facts_value=$(grep -aF -e ":$facts_there:" /etc/passwd | while IFS=: read -r facts_word _ facts_number _ _ facts_rest _; do
+            if [ "$facts_rest" = "$facts_there" ] && [ "$facts_number" != "$facts_uid" ]; then printf 'home of %s\n' "$facts_word"; fi
+        done)
+        facts_value=${facts_value##*"$facts_newline"}
         [ -n "$facts_value" ] || facts_value=$(stat -L -c %u -- "$facts_there" 2>/dev/null) || facts_value=other
         facts_there=$facts_value
     elif [ -e "$facts_there" ] || [ -L "$facts_there" ]; then
@@ -111,25 +119,43 @@ facts_user_home() {
     fi
 }
 
-facts_user_local() {
-    facts_group='' facts_groups='' facts_locked='' facts_ifs=$IFS
+# Sets facts_group to the name of the user's primary group, and facts_groups to the groups that list the user.
+# shellcheck disable=SC2086 # lines
+facts_user_groups() {
+    facts_group='' facts_groups='' facts_word='' facts_ifs=$IFS
     IFS=$facts_newline
     set -f
-    # shellcheck disable=SC2154 # known_line has set it
-    for facts_line in $known_lines; do
-        case $facts_line in /etc/group:*) facts_line=${facts_line#/etc/group:} ;; *) continue ;; esac
-        facts_word=${facts_line%%:*}
-        case $facts_line in *:*:"$facts_gid":*) facts_group=$facts_word ;; esac
-        case ",${facts_line##*:}," in
-            *",$facts_name,"*) facts_groups="$facts_groups${facts_groups:+$facts_newline}$facts_word" ;;
-        esac
+    index_find gid "$facts_gid"
+    for facts_line in $index_lines; do
+        [ "${facts_line%%:*}" != "$facts_gid" ] || facts_group=${facts_line#*:}
+    done
+
+    index_find member "$facts_name"
+    for facts_line in $index_lines; do
+        # A group may list a user twice.
+        if [ "${facts_line%%:*}" != "$facts_name" ] || [ "$facts_line" = "$facts_word" ]; then continue; fi
+        facts_groups=$facts_groups${facts_groups:+$facts_newline}${facts_line#*:} facts_word=$facts_line
     done
     set +f
     IFS=$facts_ifs
+}
+
+# Sets known_line to the user's fields in /etc/shadow. known_read has left out the lines with a hash.
+facts_find_shadow_line() {
+    ! known_line /etc/shadow "$facts_name" || return 0
+    known_line=$(grep -aF -e "$facts_name:" /etc/shadow | while IFS= read -r facts_line; do
+        case $facts_line in "$facts_name":*) printf '%s\n' "${facts_line#*:}" && break ;; esac
+    done)
+    [ -n "$known_line" ]
+}
+
+facts_user_local() {
+    facts_user_groups
+    facts_locked=''
     facts_password=unreadable facts_expires=unreadable facts_days=unreadable facts_refused=no
     if [ -r /etc/shadow ]; then
         facts_password=none facts_expires='' facts_days=''
-        if known_line /etc/shadow "$facts_name"; then
+        if facts_find_shadow_line; then
             facts_ifs=$IFS
             IFS=:
             set -f
@@ -137,13 +163,7 @@ facts_user_local() {
             facts_shadow $known_line
             set +f
             IFS=$facts_ifs
-        else
-            while IFS=: read -r facts_word facts_hash _ _ facts_value _ _ facts_expired _; do
-                [ "$facts_word" = "$facts_name" ] || continue
-                facts_shadow "$facts_hash" '' '' "$facts_value" '' '' "$facts_expired"
-                break
-            done </etc/shadow
-            facts_hash=
+            known_line=
         fi
     fi
     case $facts_refused:$facts_shell in

@@ -37,9 +37,14 @@ list_owned_data() (
             [ -z "$owned_folder" ] || find ".$owned_folder/" -maxdepth 2 "$@" '(' -type f -o -type d ')' -print -prune
         done
         managed_place
-        while IFS=$fact_tab read -r owned_kind owned_path _; do
-            [ "$owned_kind" != directory ] || find ".$owned_path" -maxdepth 0 "$@"
-        done <"$managed_file"
+        IFS=$fact_newline
+        set -f
+        # One find takes a thousand folders, which a tab separates.
+        # shellcheck disable=SC2013,SC2086
+        for owned_folders in $(awk -F '\t' '$1 == "directory" { printf ".%s%s", $2, (++count % 1000 ? "\t" : "\n") }' "${managed_file:-/dev/null}"); do
+            IFS=$fact_tab
+            find $owned_folders -maxdepth 0 "$@"
+        done
     } 2>/dev/null | while IFS= read -r owned_path; do
         if [ -f "$owned_path" ] || [ -n "$(ls -A -- "$owned_path" 2>/dev/null)" ]; then printf '%s\n' "${owned_path%/}"; fi
     done

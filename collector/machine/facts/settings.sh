@@ -13,7 +13,8 @@ facts_sysctl() {
         if [ "$((facts_at % 4))" = 3 ] && [ -r "$facts_word" ]; then facts_words="$facts_words \"\${$facts_at}\""; fi
     done
     [ $# -lt 8 ] || [ -z "$facts_words" ] || eval "facts_rest=\$(grep -H '' --$facts_words 2>/dev/null)"
-    facts_rest=$facts_newline$facts_rest$facts_newline
+    facts_table=sysctl_$1
+    index_add_lines "$facts_table" : "$facts_rest"
     facts_lines=$(sysctl_settings) sysctl_ufw='' sysctl_bridge=''
     for facts_word in docker0 podman0 cni-podman0; do
         [ ! -e "${sysctl_root:-}/sys/class/net/$facts_word" ] || sysctl_bridge=$facts_word
@@ -42,11 +43,12 @@ facts_sysctl() {
         fi
         sysctl_find_boot_name "$facts_file"
         sysctl_find_module "$facts_name"
-        facts_line=${facts_rest#*"$facts_newline$facts_proc:"}
+        index_find "$facts_table" "$facts_proc"
+        facts_line=${index_lines%"$facts_newline"}
         if [ ! -e "$facts_proc" ]; then
             sysctl_answer state=absent
-        elif [ "$facts_line" != "$facts_rest" ] && [ "${facts_line#*"$facts_newline$facts_proc:"}" = "$facts_line" ]; then
-            sysctl_answer state=present "value=${facts_line%%"$facts_newline"*}"
+        elif [ "${facts_line#"$facts_proc:"}" != "$facts_line" ] && [ "${facts_line#*"$facts_newline"}" = "$facts_line" ]; then
+            sysctl_answer state=present "value=${facts_line#"$facts_proc:"}"
         elif facts_value=$(cat "$facts_proc" 2>&1); then
             sysctl_answer state=present "value=$facts_value"
         else

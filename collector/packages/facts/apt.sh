@@ -25,7 +25,8 @@ facts_package_apt() {
             facts_all=" $(awk '/^Package: / { name = $2 } /^Auto-Installed: 1/ { printf "%s ", name }' /var/lib/apt/extended_states)"
         fi
     fi
-    facts_provides=
+    facts_provides='' facts_table=package_$1
+    index_add_lines "$facts_table" "[:$facts_tab]" "$facts_lines"
     while [ $# -ge 2 ]; do
         facts_id=$1 facts_name=$2
         shift 2
@@ -34,7 +35,8 @@ facts_package_apt() {
         facts_ifs=$IFS
         IFS=$facts_newline
         set -f
-        for facts_line in $facts_lines; do
+        index_find "$facts_table" "${facts_name%:*}"
+        for facts_line in $index_lines; do
             case $facts_line in
                 "$facts_name$facts_tab"* | "$facts_name:"* | "${facts_name%:*}$facts_tab"*"$facts_tab${facts_name##*:}" | "${facts_name%:*}$facts_tab"*"${facts_tab}all")
                     # A package for all architectures also counts for the requested one.

@@ -13,6 +13,18 @@ facts_package_rpm() {
             return
             ;;
     esac
+
+    # A name may have its architecture after a dot.
+    facts_table=package_$1 facts_ifs=$IFS
+    IFS=$facts_newline
+    set -f
+    for facts_line in $facts_lines; do
+        facts_word=${facts_line#"=$facts_tab"}
+        index_add "$facts_table" "${facts_word%%[."$facts_tab"]*}" "$facts_line"
+    done
+    set +f
+    IFS=$facts_ifs
+
     while [ $# -ge 2 ]; do
         facts_id=$1 facts_name=$2
         shift 2
@@ -20,7 +32,8 @@ facts_package_rpm() {
         facts_ifs=$IFS
         IFS=$facts_newline
         set -f
-        for facts_line in $facts_lines; do
+        index_find "$facts_table" "${facts_name%%.*}"
+        for facts_line in $index_lines; do
             case $facts_line in
                 "=$facts_tab$facts_name$facts_tab"* | "=$facts_tab${facts_name%.*}$facts_tab"*"$facts_tab${facts_name##*.}")
                     facts_found="$facts_found$facts_line$facts_newline"

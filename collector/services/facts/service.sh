@@ -26,6 +26,9 @@ facts_service() {
     elif ! command -v systemctl >/dev/null 2>&1; then
         facts_none 'needs systemctl or rc-service: only systemd and OpenRC are supported' 1 "$@"
         return
+    elif [ $# -gt 100 ]; then
+        facts_in_batches facts_service 100 "$@"
+        return
     fi
     facts_second "$@"
     facts_properties=Id,Type,RemainAfterExit,LoadState,ActiveState,SubState,Result,UnitFileState,NeedDaemonReload,ActiveEnterTimestamp,MainPID,NRestarts,StateChangeTimestamp,SourcePath,WantedBy,RequiredBy,BoundBy,UpheldBy,TriggeredBy
@@ -117,6 +120,10 @@ facts_take_newest() {
 # ID PATH: when the file was last written; for `FOLDER/*` and a folder with drop-ins, the newest time of the folder and
 # its files. One call of stat handles all; missing answers are requested separately.
 facts_mtime() {
+    if [ $# -gt 100 ]; then
+        facts_in_batches facts_mtime 100 "$@"
+        return
+    fi
     facts_at=0 facts_words=''
     for facts_word; do
         shift

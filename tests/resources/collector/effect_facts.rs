@@ -167,7 +167,7 @@ fn sshd_is_asked_for_the_files_of_keys_only_if_it_may_read_others() {
     let central = format!("{at}/.ssh/authorized_keys\t\n{at}/keys/root%0\tAAAAone AAAAtwo ");
     for (folder, wanted) in [("usual", ""), ("central", central.as_str())] {
         let node = format!(
-            "sshd_folder='{at}/{folder}'; home_of() {{ home='{at}'; }}\n\
+            "sshd_folder='{at}/{folder}'; home_from_fields() {{ home='{at}'; }}\n\
              sshd() {{ echo 'authorizedkeysfile .ssh/authorized_keys %h/keys/%u%%%U'; }}"
         );
         under_every_shell(&node, std::slice::from_ref(&request), |shell, facts| {
