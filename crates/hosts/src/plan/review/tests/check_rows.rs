@@ -447,6 +447,24 @@ fn each_row_fires_its_rule_and_its_twin_fires_none() {
     assert!(mistakes.is_empty(), "{}", mistakes.join("\n\n"));
 }
 
+/// The files may be sound, and a user who removes them loses what the node remembers.
+#[test]
+fn memory_that_a_timeout_has_left_unread_is_not_called_damaged() {
+    let requests = [FactRequest::new("managed", [NODE]), FactRequest::new("owed", ["-"]), request_unproven_runs(NODE)];
+    let selections = requests.chunks(1).chain([requests.as_slice()]);
+
+    for unread in selections {
+        let mut case = write_file();
+        case.facts.answers.extend(crate::resource::fact::parse_facts(unread, b"").answers);
+        case.facts.explain_late_answers("timed out after 120 s");
+
+        let (rules, messages) = list_concerns(&case);
+        assert_eq!(rules, [Rule::UnreadableMemory], "{messages}");
+        assert!(messages.contains("has not answered all questions") && messages.contains("timed out"), "{messages}");
+        assert!(!messages.contains("damaged") && !messages.contains("remove"), "{messages}");
+    }
+}
+
 #[test]
 fn each_check_has_a_row() {
     let cases = Vec::from_iter(ROWS.iter().map(|(_, _, build_case)| build_case(true)));
