@@ -15,6 +15,7 @@ mod path_facts;
 mod pending_triggers;
 pub mod posix_shells;
 mod recursive_removals;
+mod removed_paths;
 mod resource_cases;
 mod selinux_facts;
 mod service_guard;

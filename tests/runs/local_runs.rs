@@ -28,6 +28,7 @@ mod health_checks;
 mod helpful_output;
 mod interrupted_runs;
 mod interrupted_undos;
+mod large_prunes;
 mod large_runs;
 mod large_trees;
 mod leftovers;

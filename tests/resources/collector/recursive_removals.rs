@@ -8,6 +8,8 @@ const ALLOWED: &[(&str, &str)] = &[
     ("common/remove.sh", "rm -rf -- \"$entry\""),
     // Single files, in a folder that only root can change.
     ("fetch/unpack.sh", "xargs -0r rm -f --"),
+    // Single files and symlinks: it neither enters nor removes a folder.
+    ("files/removed-paths.sh", "-maxdepth 0 \\( -type d -o ! -delete"),
     // Temporary folders of suil.
     ("session.sh", "rm -rf -- \"$suil_"),
     ("session.sh", "rm -rf -- ${managed_notes:+"),

@@ -434,14 +434,18 @@ impl Leftovers {
     }
 }
 
-/// Asks whether a folder contains nothing but `removed` paths.
+/// Asks whether a folder contains nothing but `removed` paths. The node counts both, since a search for each entry among thousands of
+/// names would take the square of the time.
 fn request_other_content(folder: &str, removed: &[String]) -> FactRequest {
     let start = format!("{}/", folder.trim_end_matches('/'));
-    let inside = removed.iter().filter(|path| path.strip_prefix(&start).is_some_and(|rest| !rest.contains('/')));
-    let known: String = inside.map(|path| format!("{}) continue ;; ", shell::quote(path))).collect();
+    let names = removed.iter().filter_map(|path| path.strip_prefix(&start)).filter(|name| !name.contains('/'));
+    let names = shell::join(BTreeSet::from_iter(names));
+
     let script = format!(
-        "cd {} || exit 1; for e in * .[!.]* ..?*; do case $PWD/$e in {known}esac; \
-         if [ -e \"$e\" ] || [ -L \"$e\" ]; then exit 1; fi; done",
+        "cd {} || exit 1; others=0; \
+         for e in * .[!.]* ..?*; do if [ -e \"./$e\" ] || [ -L \"./$e\" ]; then others=$((others + 1)); fi; done; \
+         for e in {names}; do if [ -e \"./$e\" ] || [ -L \"./$e\" ]; then others=$((others - 1)); fi; done; \
+         [ \"$others\" = 0 ]",
         shell::quote(folder)
     );
     TestFact::request(&script)

@@ -42,7 +42,7 @@ mod verification;
 pub use crate::catalogue::{ChosenWitness, NodeCount};
 pub use crate::module::{CollectorKind, ModuleCollector};
 pub use crate::resource::commands::script_lines::FailedLines;
-pub use crate::resource::files::{shared_content, written_file};
+pub use crate::resource::files::{removed_path, shared_content, written_file};
 pub use crate::resource::node_text::OutputFilter;
 pub(crate) use crate::resource::node_tools;
 pub use crate::resource::packages::package_contents::PackageContents;

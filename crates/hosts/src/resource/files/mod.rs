@@ -16,6 +16,7 @@ mod kept_lines;
 pub(super) mod line;
 pub(super) mod other_writer;
 pub(super) mod path_conflict;
+pub mod removed_path;
 pub(super) mod replace;
 pub mod replaced_edit;
 pub mod reverted_edit;

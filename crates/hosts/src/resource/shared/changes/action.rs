@@ -2,6 +2,7 @@
 
 use super::package_transaction::PackageTransaction;
 use super::put_script::build_put_script;
+use crate::resource::shared::path::RemovalCommand;
 use crate::resource::shared::{FileContent, SavedLayerPlan};
 use suil_base::core::{PlainValue, shell};
 
@@ -33,6 +34,11 @@ pub enum ActionCode {
     MakeDirectory {
         path: String,
         access: String,
+    },
+    /// Removes a path that may be missing by then.
+    RemovePath {
+        path: String,
+        command: RemovalCommand,
     },
     Packages(PackageTransaction),
     /// Installs all updates, and reports whether a restart is required. It leaves out the packages that match one
@@ -119,6 +125,7 @@ impl OperationAction {
                 build_put_script(path, access, validate, before)
             }
             ActionCode::MakeDirectory { path, access } => format!("make_directory {} {access}\n", shell::quote(path)),
+            ActionCode::RemovePath { path, command } => command.to_script(path),
             ActionCode::Packages(transaction) => transaction.to_script(),
             ActionCode::PackageUpdates(excluded) => {
                 call("package_updates", excluded)

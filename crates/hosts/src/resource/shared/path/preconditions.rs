@@ -3,8 +3,8 @@
 use super::{PathState, PathType, parent_folder, request_parent};
 use crate::resource::shared::access_paths::is_access_path;
 use crate::resource::shared::{
-    ChangeNote, CommandGuard, Effect, Facts, NodeState, OperationAction, OperationVerb, PlannedEffects, ReplacedFile,
-    Resource, ResourceChange, ResourceDiff, Undo,
+    ActionCode, ChangeNote, CommandGuard, Effect, Facts, NodeState, OperationAction, OperationVerb, PlannedEffects,
+    ReplacedFile, Resource, ResourceChange, ResourceDiff, Undo,
 };
 use suil_base::core::{Problem, shell};
 
@@ -150,7 +150,7 @@ pub fn build_removal(path: &str, found: &PathState, command: RemovalCommand) -> 
         verb: OperationVerb::Remove,
         title: format!("remove {path}{through}"),
         diff: ResourceDiff::of("ensure", Some(&found.kind.noun()), Some("absent")),
-        action: OperationAction::script(command.to_script(path)),
+        action: ActionCode::RemovePath { path: path.to_owned(), command }.into(),
         replaces: Vec::from_iter((found.kind == PathType::File).then(|| ReplacedFile::with_state(path, found))),
         // A file needs no undo of its own: the node saves each file in `replaces`.
         undo: if found.kind == PathType::File { Undo::default() } else { build_removal_undo(path, command) },

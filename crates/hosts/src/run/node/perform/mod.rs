@@ -9,6 +9,7 @@ pub(super) mod operation_end;
 pub(crate) mod pending_triggers;
 mod perform_steps;
 pub(super) mod plan_index;
+mod remove_paths;
 pub(crate) mod restart_machine;
 mod satisfied_guard;
 pub(super) mod service_scripts;

@@ -12,7 +12,7 @@ pub(crate) struct NodeProgress<'a> {
     pub pending: PendingTriggers,
     /// The operations whose services have started and have no verdict yet.
     pub watched: Vec<StartedService<'a>>,
-    /// The files of the operations up to this id could not be written together, so each is written by itself.
+    /// The files of the operations up to this id could not be written or removed together, so each operation runs by itself.
     pub written_alone: usize,
     /// True if that attempt may have replaced some of them.
     pub is_partly_written: bool,

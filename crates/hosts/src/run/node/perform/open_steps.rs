@@ -122,7 +122,7 @@ impl<'a> NodeRun<'a> {
         }
     }
 
-    /// Reports the operations whose files were written together.
+    /// Reports the operations whose files were written or removed together.
     fn end_files(&mut self, operations: &'a [Operation], seconds: f64, progress: &mut NodeProgress<'a>) {
         for (index, operation) in operations.iter().enumerate() {
             if index > 0 {

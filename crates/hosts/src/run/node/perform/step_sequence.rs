@@ -4,7 +4,7 @@
 use super::node_progress::{NodeProgress, StartedService};
 use super::pending_triggers::PendingTriggers;
 use super::step_scripts::may_take_long;
-use super::{managed_updates, write_files};
+use super::{managed_updates, remove_paths, write_files};
 use crate::node::SessionStep;
 use crate::plan::{Operation, node_memory::MemoryUpdate};
 use crate::run::node::NodeRun;
@@ -19,7 +19,7 @@ const MOST_BYTES: usize = 1024 * 1024;
 pub(crate) enum PlanStep<'a> {
     /// The whole of an operation, or the start of a service that is then watched.
     Operation(&'a Operation),
-    /// Operations whose files are written together.
+    /// Operations whose files are written together, or whose paths are removed together.
     Files(&'a [Operation]),
     /// Operations whose files and folders arrive in one archive.
     Archive(&'a [Operation]),
@@ -148,10 +148,12 @@ impl<'a> StepSequence<'a> {
         // An upload must be at the start of a sequence.
         let may_upload = self.steps.is_empty() && !ahead.avoids_archives;
         let archived = if may_upload { node_run.find_archived_operations(rest, is_free) } else { &[] };
+        let removals = remove_paths::find_removals(rest, is_free);
         let (step, script) = match write_files::find_written_files(rest, is_free) {
             _ if !archived.is_empty() => {
                 (PlanStep::Archive(archived), node_run.build_archive_step(archived, &triggers))
             }
+            _ if removals.len() > 1 => (PlanStep::Files(removals), node_run.build_removal_step(removals, &triggers)),
             files @ [_, _, ..] => (PlanStep::Files(files), node_run.build_files_step(files, &triggers)),
             _ => (PlanStep::Operation(operation), node_run.build_operation_step(operation, &triggers, &ahead.pending)),
         };

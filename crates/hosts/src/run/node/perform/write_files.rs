@@ -20,22 +20,34 @@ impl<'a> NodeRun<'a> {
     /// The step for operations of [`find_written_files`]. If it fails, each of them runs by itself and reports its own
     /// problem. `triggers` are those that the first one requests.
     pub(crate) fn build_files_step(&self, operations: &[Operation], triggers: &MemoryUpdate) -> SessionStep<'a> {
-        let mut managed = MemoryUpdate::default();
-        let mut before = triggers.to_script(&self.planned_node.node) + &self.build_saving_script(operations);
-        for operation in operations {
-            managed.join(managed_updates::build_update(self, operation));
-            before.extend(operation.originals.iter().map(ReplacedFile::to_script));
-        }
-        let [begin, after] = managed.deferred_scripts(&self.planned_node.node);
+        let [before, after] = self.build_joint_scripts(operations, triggers, &self.build_saving_script(operations));
         let files: Vec<WrittenFile<'_>> = operations.iter().filter_map(read_written_file).collect();
         let staging = self.name_staging_folder(operations);
         SessionStep {
             title: format!("write {} files in {}", files.len(), files.first().map_or("", |file| file.folder)).into(),
-            before: before + &begin,
+            before,
             action: Cow::Owned(OperationAction::script(build_writing_script(&files, &staging))),
             after,
             has_contents: true,
         }
+    }
+
+    /// The scripts before and after a step of several operations. `saving` is the script that writes their journal.
+    pub(super) fn build_joint_scripts(
+        &self,
+        operations: &[Operation],
+        triggers: &MemoryUpdate,
+        saving: &str,
+    ) -> [String; 2] {
+        let mut managed = MemoryUpdate::default();
+        let mut before = triggers.to_script(&self.planned_node.node) + saving;
+        for operation in operations {
+            managed.join(managed_updates::build_update(self, operation));
+            before.extend(operation.originals.iter().map(ReplacedFile::to_script));
+        }
+
+        let [begin, after] = managed.deferred_scripts(&self.planned_node.node);
+        [before + &begin, after]
     }
 
     pub(crate) fn name_staging_folder(&self, operations: &[Operation]) -> String {
