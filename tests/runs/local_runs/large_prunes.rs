@@ -50,7 +50,7 @@ fn many_paths_go_in_a_few_steps_and_an_undo_brings_them_back() {
     let (paths, list) = (describe_paths(&sandbox.node()), sandbox.managed_list());
 
     let log = sandbox.apply(&["--confirm", "--prune", "-vv"]).expect(0).stderr;
-    assert!(log.matches("suil_perform ").count() < 10, "{}", log.matches("suil_perform ").count());
+    assert_eq!(["journal_sync_all", "journal_save_file "].map(|word| log.matches(word).count()), [2, 0]);
     assert_eq!(fs::read_dir(sandbox.node()).expect("a folder").count(), 0);
     assert_eq!((sandbox.performed().len(), sandbox.managed_list().as_str()), (311, ""));
 
