@@ -83,6 +83,7 @@ struct ModuleInner {
     source_files: source_files::SourceFiles,
     shared_resources: shared_resources::SharedResults<Arc<dyn Resource>>,
     shared_facts: shared_resources::SharedResults<DeclaredFact>,
+    shared_renderings: interpreter::SharedRenderings,
     read_modules: OnceLock<Vec<String>>,
     /// The results of `declares_facts` and `takes_facts`.
     fact_usage: OnceLock<(bool, bool)>,
@@ -121,6 +122,7 @@ impl Module {
             source_files: source_files::SourceFiles::default(),
             shared_resources: Default::default(),
             shared_facts: Default::default(),
+            shared_renderings: Default::default(),
             read_modules: OnceLock::new(),
             fact_usage: OnceLock::new(),
             unrunnable: OnceLock::new(),
@@ -415,6 +417,10 @@ impl ModuleInner {
                 .map(|p| Some(Arc::new(p)))
         };
         self.program.get_or_init(compile).clone()
+    }
+
+    fn has_resource_data(&self) -> bool {
+        matches!(self.schema(), Ok(Some(schema)) if schema.is_by_kind)
     }
 
     fn templates(&self) -> &suil_base::template::ModuleTemplates {

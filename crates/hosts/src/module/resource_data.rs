@@ -79,7 +79,7 @@ fn leads_to_code(attributes: &[Attribute], path: &[&str]) -> bool {
 impl Module {
     /// True if the module's data is a mapping of resources.
     pub fn has_resource_data(&self) -> bool {
-        matches!(self.inner.schema(), Ok(Some(schema)) if schema.is_by_kind)
+        self.inner.has_resource_data()
     }
 
     /// True if the value at this path of the data is code for a shell, or may contain some.

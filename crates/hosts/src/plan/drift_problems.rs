@@ -18,7 +18,8 @@ pub struct DriftEvidence<'a> {
 /// The problem of an operation that is needed again right after it was performed.
 pub fn drift_problem(node: &str, rest: &Operation, evidence: &DriftEvidence<'_>, mask: &Mask) -> Problem {
     let plan = evidence.plan;
-    let done = plan.operations.iter().find(|o| matches!(rest.resources.as_slice(), [id] if o.resources.contains(id)));
+    let subject = rest.resources.first().filter(|id| rest.resources.len() == 1 || id.find_edited_file().is_some());
+    let done = subject.and_then(|id| plan.operations.iter().find(|operation| operation.resources.contains(id)));
     let report = rest.change.service.as_ref().and_then(|service| evidence.services.get(&service.unit));
     let mut problem = match report {
         Some(report) => stopped_service_problem(node, rest, report, done.is_some(), mask),

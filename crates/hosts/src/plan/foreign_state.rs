@@ -3,6 +3,7 @@
 use super::{Facts, NodePlan, Operation};
 use crate::resource::node_memory::{NodeMemory, digest_declaration, name_subject};
 use crate::resource::{OperationVerb, Reach, Resource};
+use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 #[derive(Clone, Debug)]
@@ -18,10 +19,11 @@ pub fn find_foreign_states(plan: &NodePlan, desired: &[&Arc<dyn Resource>], fact
     let memory = NodeMemory::read(facts);
     let mut found = Vec::new();
 
-    for operation in plan.operations.iter().filter(|operation| overwrites_something(operation)) {
-        let Some(resource) = desired.iter().find(|resource| operation.resources.contains(&resource.id())) else {
-            continue;
-        };
+    let resources_by_id: HashMap<_, _> = desired.iter().rev().map(|resource| (resource.id(), resource)).collect();
+    let overwriting = plan.operations.iter().filter(|operation| overwrites_something(operation));
+
+    for (operation, id) in overwriting.flat_map(|operation| operation.resources.iter().map(move |id| (operation, id))) {
+        let Some(&resource) = resources_by_id.get(id) else { continue };
         if !matches!(resource.id().footprint().reach, Reach::Paths | Reach::Accounts | Reach::Keys(_)) {
             continue;
         }
@@ -48,7 +50,10 @@ pub fn find_foreign_states(plan: &NodePlan, desired: &[&Arc<dyn Resource>], fact
 /// False for a new resource, a reaction, and an edit that only adds lines.
 fn overwrites_something(operation: &Operation) -> bool {
     let edit = operation.change.diff.text.as_ref().filter(|text| text.shared);
-    let only_adds = edit.is_some_and(|text| text.before.lines().all(|old| text.after.lines().any(|new| new == old)));
+    let only_adds = edit.is_some_and(|text| {
+        let new_lines: HashSet<&str> = text.after.lines().collect();
+        text.before.lines().all(|old| new_lines.contains(old))
+    });
 
     matches!(operation.change.verb, OperationVerb::Change | OperationVerb::Remove)
         && !operation.subjects.is_empty()

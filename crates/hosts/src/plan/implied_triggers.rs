@@ -184,7 +184,8 @@ impl<'a> TriggerSearch<'a> {
 
     fn list_named_triggers(&self, service: &DeclaredService<'_>) -> Vec<RememberedTrigger> {
         let named = service.declarations.iter().flat_map(|declaration| declaration.triggers());
-        let fired = named.filter(|trigger| self.causes.iter().any(|cause| *cause.id == trigger.on));
+        let fired =
+            named.filter(|trigger| self.causes.iter().any(|cause| cause.operation.resources.contains(&trigger.on)));
         let target = || service.id.clone();
         fired
             .map(|one| RememberedTrigger { cause: one.on, action: one.action, target: target(), final_reason: None })

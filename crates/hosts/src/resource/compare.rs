@@ -1,6 +1,7 @@
 //! Compares all resources of a module with the facts of a node, in order, and returns the changes. The changes of several
-//! packages are joined into a transaction, which is one call of the package tool.
+//! packages are joined into a transaction, which is one call of the package tool. Many edits of one file are joined too.
 
+use crate::resource::files::joined_edits::{JoinedEdits, SeriesStart, divide_into_series, take_series_start};
 use crate::resource::packages::package::{adds_repository, to_package_id};
 use crate::resource::packages::package_source;
 use crate::resource::shared::changes::obstacle::ask_for_accounts;
@@ -42,9 +43,6 @@ pub fn plan_changes(
     force: bool,
 ) -> Result<Vec<PlannedChange>> {
     let order = sort_indexes(resources)?;
-    let mut expected = effects.expected.take();
-    let mut problems = Problems::new();
-    let mut planned = ChangeList::default();
 
     let mut owners_by_path: BTreeMap<String, Vec<Arc<dyn Resource>>> = BTreeMap::new();
     for resource in resources.iter().chain(&effects.settled) {
@@ -53,32 +51,105 @@ pub fn plan_changes(
         }
     }
 
-    for index in order {
-        let Some(resource) = resources.get(index) else { continue };
-        let mut changes = match compare_resource(&**resource, expected.as_ref().unwrap_or(found), effects, force) {
-            Ok(changes) => changes,
-            Err(problem) => {
-                problems.push(problem.about([ProblemSubject::Resource(resource.name().to_owned())]));
-                continue;
+    let mut planner = ChangePlanner {
+        resources,
+        found,
+        expected: effects.expected.take(),
+        effects,
+        force,
+        owners_by_path,
+        planned: ChangeList::default(),
+        problems: Problems::new(),
+    };
+    for series in divide_into_series(resources, &order) {
+        planner.plan_series(&series);
+    }
+
+    let ChangePlanner { expected, planned, problems, .. } = planner;
+    effects.expected = expected;
+    if problems.is_empty() { Ok(planned.changes) } else { Err(problems) }
+}
+
+struct ChangePlanner<'a> {
+    resources: &'a [Arc<dyn Resource>],
+    found: &'a Facts,
+    /// The facts after the changes so far; `None` before the first.
+    expected: Option<Facts>,
+    effects: &'a mut PlannedEffects,
+    force: bool,
+    owners_by_path: BTreeMap<String, Vec<Arc<dyn Resource>>>,
+    planned: ChangeList,
+    problems: Problems,
+}
+
+impl ChangePlanner<'_> {
+    fn facts(&self) -> &Facts {
+        self.expected.as_ref().unwrap_or(self.found)
+    }
+
+    fn plan_series(&mut self, mut series: &[usize]) {
+        while !series.is_empty() {
+            match take_series_start(&mut series, self.resources, self.facts(), self.effects, self.force) {
+                SeriesStart::Single(indexes) => indexes.into_iter().for_each(|index| self.plan_resource(index)),
+                SeriesStart::Joined(joined) => self.plan_joined_edits(&joined),
             }
-        };
+        }
+    }
+
+    fn plan_resource(&mut self, index: usize) {
+        let Some(resource) = self.resources.get(index) else { return };
+        let Some(mut changes) = self.compare(&**resource) else { return };
         if changes.is_empty() {
             // A triggered command has no change yet, but may still run.
             let is_triggered_command = !resource.triggers().is_empty() && resource.id().is_program();
-            effects.follows_command |= is_triggered_command;
-            continue;
+            self.effects.follows_command |= is_triggered_command;
+            return;
         }
-        let owners = resource.claim().and_then(|(path, _)| owners_by_path.get(path));
-        cover_private_lines(&mut changes, &**resource, found, owners.map_or(&[], Vec::as_slice));
 
-        let id = resource.id();
-        effects.may_have_side_effects |= id.footprint().reach != Reach::Paths;
-        effects.follows_command |= id.is_program();
-        effects.changed.insert(id);
-        effects.settled.push(resource.clone());
+        self.accept_changes(&**resource, &[index], &mut changes);
+        self.planned.add(index, resource.as_ref(), changes);
+    }
+
+    fn plan_joined_edits(&mut self, joined: &JoinedEdits<'_>) {
+        let Some(mut changes) = self.compare(&joined.edit).filter(|changes| !changes.is_empty()) else { return };
+        changes.iter_mut().for_each(|change| joined.complete_change(change, self.facts()));
+
+        let indexes = joined.list_indexes();
+        self.accept_changes(&joined.edit, &indexes, &mut changes);
+
+        let turn = indexes.first().copied().unwrap_or_default();
+        for change in changes {
+            self.planned.changes.push(PlannedChange { resources: indexes.clone(), turn, change, created: Vec::new() });
+        }
+    }
+
+    /// Returns `None` after a problem.
+    fn compare(&mut self, resource: &dyn Resource) -> Option<Vec<ResourceChange>> {
+        match compare_resource(resource, self.facts(), self.effects, self.force) {
+            Ok(changes) => Some(changes),
+            Err(problem) => {
+                self.problems.push(problem.about([ProblemSubject::Resource(resource.name().to_owned())]));
+                None
+            }
+        }
+    }
+
+    /// Records the effects of the changes of `resource`, which stands for the resources at `indexes`.
+    fn accept_changes(&mut self, resource: &dyn Resource, indexes: &[usize], changes: &mut [ResourceChange]) {
+        let owners = resource.claim().and_then(|(path, _)| self.owners_by_path.get(path));
+        cover_private_lines(changes, resource, self.found, owners.map_or(&[], Vec::as_slice));
+
+        let effects = &mut *self.effects;
+        for changed in indexes.iter().filter_map(|index| self.resources.get(*index)) {
+            let id = changed.id();
+            effects.may_have_side_effects |= id.footprint().reach != Reach::Paths;
+            effects.follows_command |= id.is_program();
+            effects.changed.insert(id);
+            effects.settled.push(changed.clone());
+        }
 
         // The later resources are compared with the result of these changes.
-        let after = expected.get_or_insert_with(|| found.clone());
+        let after = self.expected.get_or_insert_with(|| self.found.clone());
         for effect in changes.iter().flat_map(|change| &change.brings) {
             effects.brought.insert(effect.clone());
             if let Effect::Replaced(folder) = effect {
@@ -87,11 +158,7 @@ pub fn plan_changes(
         }
         resource.simulate(after);
         resource.claim().iter().for_each(|(claimed, _)| path::forget_content(after, claimed));
-
-        planned.add(index, resource.as_ref(), changes);
     }
-    effects.expected = expected;
-    if problems.is_empty() { Ok(planned.changes) } else { Err(problems) }
 }
 
 /// Compares one resource, with the rules that hold for all kinds.

@@ -11,6 +11,7 @@ use super::limit::{catch_panic, set_limits};
 use super::resource_value::ResourceValue;
 use super::starlark_error::{StarlarkSources, from_starlark_error};
 use super::starlark_mapping::StarlarkMapping;
+use super::template_variables::hide_template_variables;
 use super::value_conversion::{to_plain_value, to_starlark, type_name};
 use crate::module::declared_fact::DeclaredFact;
 use crate::module::source_files::DiskFile;
@@ -230,8 +231,10 @@ pub fn call_function(
                 made: RefCell::default(),
                 story: is_traced.then(RefCell::default),
             };
+            let reduced_config = inner.has_resource_data().then(|| hide_template_variables(&config.plain));
+            let visible_config = reduced_config.as_ref().unwrap_or(&config.plain);
             let mut given =
-                vec![StarlarkMapping::alloc_config(&config.plain, ConfigPath::default(), &context.reads, heap)];
+                vec![StarlarkMapping::alloc_config(visible_config, ConfigPath::default(), &context.reads, heap)];
             given.extend(more.iter().map(|plain| to_starlark(plain, heap)));
             // Here and not in `more`, so that each trial with a changed config has its own facts.
             if function == "resources" && inner.takes_facts() {

@@ -100,7 +100,7 @@ impl ConfigRead {
 }
 
 /// Unlike `==`, this also compares what only shows in a text: the order of keys, and the sign of a zero.
-fn is_identical(one: &PlainValue, other: &PlainValue) -> bool {
+pub(super) fn is_identical(one: &PlainValue, other: &PlainValue) -> bool {
     match (one, other) {
         (PlainValue::Float(one), PlainValue::Float(other)) => one.to_bits() == other.to_bits(),
         (PlainValue::List(one), PlainValue::List(other)) => {

@@ -5,6 +5,7 @@ use super::builtin::StarlarkCallContext;
 use super::call::{ModuleContext, flatten_resources};
 use super::evaluation_trace::StarlarkFrame;
 use super::resource_value::{ResourceValue, declare_resource};
+use super::template_variables::TemplateVariables;
 use super::tree::declare_tree;
 use super::value_conversion::to_starlark;
 use crate::module::resource_data::{PIN, VARS_KEY, list_attributes, split_key};
@@ -115,7 +116,15 @@ impl<'a> DataEntry<'a> {
         self.check_pin()?;
 
         let attributes = self.attributes.as_map().into_iter().flatten().filter(|(key, _)| *key != PIN.name);
-        let named = attributes.map(|(key, value)| (key.clone(), to_starlark(value, heap)));
+        let has_template = self.attributes.get("template").is_some();
+        let convert = |key: &str, value: &PlainValue| {
+            if has_template && key == VARS_KEY {
+                heap.alloc(TemplateVariables { values: value.clone() })
+            } else {
+                to_starlark(value, heap)
+            }
+        };
+        let named = attributes.map(|(key, value)| (key.clone(), convert(key, value)));
         let args = StarlarkArguments::new(self.kind.to_owned(), Vec::new(), named.collect(), place);
 
         let calls = vec![StarlarkFrame { function: self.kind.to_owned(), place }];

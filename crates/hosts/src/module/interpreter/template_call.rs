@@ -6,10 +6,12 @@ use super::config_reads::{ConfigRead, HEADER_KEY};
 use super::evaluation_trace::RenderedTemplate;
 use super::starlark_mapping::{as_dict, is_in_own_config};
 use super::value_conversion::to_plain_value;
+use parking_lot::Mutex;
 use starlark::values::Value;
 use std::collections::BTreeSet;
-use suil_base::core::{PlainValue, Problem};
-use suil_base::template::{RenderRequest, TemplateDialect};
+use std::sync::{Arc, Weak};
+use suil_base::core::{PlainList, PlainValue, Problem};
+use suil_base::template::{RenderRequest, RenderedText, TemplateDialect};
 
 /// The variable of `main.star` that sets the dialect of all templates of the module.
 const MODULE_DIALECT: &str = "template_dialect";
@@ -66,7 +68,7 @@ impl ModuleContext {
         }
 
         let request = RenderRequest { name, vars: &vars, dialect, unset: list_null_keys(&vars) };
-        let rendered = self.inner.templates().render_request(&request)?;
+        let rendered = self.find_or_render(&request)?;
         self.add_warnings(rendered.warnings);
 
         // Any variable may come from the config. The family says whether the node was probed.
@@ -84,6 +86,16 @@ impl ModuleContext {
             story.borrow_mut().rendered.push(RenderedTemplate { template: name.to_owned(), text, pieces });
         }
         Ok(rendered.text)
+    }
+
+    fn find_or_render(&self, request: &RenderRequest<'_>) -> Result<RenderedText, Problem> {
+        if let Some(shared) = self.inner.shared_renderings.find(request) {
+            return Ok(shared);
+        }
+
+        let rendered = self.inner.templates().render_request(request)?;
+        self.inner.shared_renderings.add(request, &rendered);
+        Ok(rendered)
     }
 
     fn read_module_dialect(&self) -> Result<TemplateDialect, Problem> {
@@ -105,8 +117,29 @@ pub(super) fn list_null_keys(value: &PlainValue) -> BTreeSet<String> {
     keys
 }
 
+/// A lookup over all nodes is in the config of each node, and is searched only once.
+fn list_shared_null_keys(items: &Arc<Vec<PlainValue>>) -> BTreeSet<String> {
+    /// While the weak reference exists, no other list can get its address.
+    type SearchedList = (Weak<Vec<PlainValue>>, BTreeSet<String>);
+    static RECENT: Mutex<Vec<SearchedList>> = Mutex::new(Vec::new());
+    const MOST_LISTS: usize = 32;
+
+    if let Some((_, keys)) = RECENT.lock().iter().find(|(list, _)| list.as_ptr() == Arc::as_ptr(items)) {
+        return keys.clone();
+    }
+
+    let mut keys = BTreeSet::new();
+    items.iter().for_each(|item| collect_null_keys(item, &mut keys));
+
+    let mut recent = RECENT.lock();
+    recent.insert(0, (Arc::downgrade(items), keys.clone()));
+    recent.truncate(MOST_LISTS);
+    keys
+}
+
 fn collect_null_keys(value: &PlainValue, keys: &mut BTreeSet<String>) {
     match value {
+        PlainValue::List(PlainList::Shared(items)) => keys.extend(list_shared_null_keys(items)),
         PlainValue::List(items) => items.iter().for_each(|item| collect_null_keys(item, keys)),
         PlainValue::Map(map) => {
             keys.extend(map.iter().filter(|(_, item)| item.is_null()).map(|(key, _)| key.clone()));

@@ -3,6 +3,7 @@
 use super::limit::HEAP;
 use super::resource_value::ResourceValue;
 use super::starlark_mapping::{StarlarkMapping, as_dict};
+use super::template_variables::TemplateVariables;
 use starlark::values::dict::AllocDict;
 use starlark::values::float::StarlarkFloat;
 use starlark::values::list::{AllocList, ListRef};
@@ -102,6 +103,9 @@ fn read_value(value: Value, depth: usize, room: &mut ValueRoom) -> Result<PlainV
     }
     if let Some(thing) = value.downcast_ref::<ResourceValue>() {
         return Ok(PlainValue::Str(thing.resource.id().to_string()));
+    }
+    if let Some(variables) = value.downcast_ref::<TemplateVariables>() {
+        return Ok(variables.values.clone());
     }
     match value.get_type() {
         "int" => Err("a number beyond 64 bits".to_owned()),

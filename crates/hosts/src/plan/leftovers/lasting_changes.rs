@@ -5,7 +5,7 @@ use super::service_settings::SETTING_REASON;
 use super::staying_data::StayingData;
 use super::{Leftover, LeftoverReport, Leftovers};
 use crate::resource::access_paths::is_access_path;
-use crate::resource::files::replaced_edit::is_replaced_by;
+use crate::resource::files::replaced_edit::NewEdits;
 use crate::resource::files::reverted_edit::{EditState, RevertedEdit, format_entry};
 use crate::resource::files::shared_content::is_crontab;
 use crate::resource::kinds::is_machine_setting;
@@ -17,8 +17,10 @@ use crate::resource::services::service::{ServiceStates, build_service};
 use crate::resource::{
     Declared, FactRequest, Facts, RemovalTurn, Resource, ResourceId, find_final_reason, is_access_unit, is_edit,
 };
+use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
+use suil_base::core::CollectMap;
 
 /// This stock module removes its old lines from crontabs by itself.
 const CRON_MODULE: &str = "cron";
@@ -73,9 +75,7 @@ impl LastingChanges {
         let new_edits = list_new_edits(memory, resources);
         for edit in &memory.edits {
             let has_left = !subjects.contains(edit.id.as_str());
-            let mut candidates = new_edits.iter().filter(|new| has_left || new.name() == edit.id.name());
-
-            let is_replaced = candidates.any(|new| is_replaced_by(edit, &***new));
+            let is_replaced = new_edits.replace(edit, has_left);
             if is_replaced || has_left {
                 changes.edits.insert(edit.id.clone(), Some(RememberedEdit::clone(edit)));
                 changes.replaced_edits.extend(is_replaced.then(|| edit.id.clone()));
@@ -109,42 +109,75 @@ impl LastingChanges {
         files.chain(copies).chain(units).chain(self.data.iter().flat_map(StayingData::requests)).collect()
     }
 
-    fn has_created(&self, path: &str, facts: &Facts) -> bool {
-        let mut edits =
-            self.edits.values().flatten().filter(|one| one.has_copy && one.id.find_edited_file() == Some(path));
-        edits.any(|edit| facts.read(&edit.request_copy()) == Ok(FileBeforeEdit::Created))
+    /// The copies that the node has kept of the edited files, by their requests. Several edits may share one.
+    fn read_copies(&self, facts: &Facts) -> EarlierTexts<'_> {
+        let mut texts = EarlierTexts::default();
+        for edit in self.edits.values().flatten().filter(|edit| edit.has_copy) {
+            let Entry::Vacant(entry) = texts.by_request.entry(edit.request_copy()) else { continue };
+            match facts.read(entry.key()) {
+                Ok(FileBeforeEdit::Present { content }) => drop(entry.insert(content.into())),
+                Ok(FileBeforeEdit::Created) => {
+                    entry.insert(Arc::default());
+                    texts.created_files.extend(edit.id.find_edited_file());
+                }
+                Ok(FileBeforeEdit::Missing) | Err(_) => {}
+            }
+        }
+        texts
+    }
+}
+
+/// The texts that files had before their edits.
+#[derive(Default)]
+struct EarlierTexts<'a> {
+    by_request: BTreeMap<FactRequest, Arc<[u8]>>,
+    /// The files that an edit has created.
+    created_files: BTreeSet<&'a str>,
+}
+
+impl EarlierTexts<'_> {
+    /// `None` if the copy is lost, or if another version of suil has written the entry.
+    fn build_reversal(&self, edit: &RememberedEdit, removes_empty_file: bool) -> Option<RevertedEdit> {
+        let before = self.by_request.get(&edit.request_copy())?;
+        RevertedEdit::new(edit.to_resource().ok()?, before.clone(), removes_empty_file)
     }
 }
 
 /// The edits in the data that the node does not remember in this form.
-fn list_new_edits<'a>(memory: &NodeMemory, resources: &'a [Arc<dyn Resource>]) -> Vec<&'a Arc<dyn Resource>> {
+fn list_new_edits<'a>(memory: &NodeMemory, resources: &'a [Arc<dyn Resource>]) -> NewEdits<'a> {
     let known: BTreeMap<&ResourceId, &RememberedEdit> = memory.edits.iter().map(|edit| (&edit.id, &**edit)).collect();
     let is_new = |edit: &&Arc<dyn Resource>| match known.get(&edit.id()) {
-        Some(known) => RememberedEdit::new(&***edit, known.has_copy) != **known,
+        Some(known) => known.redeclare(&***edit) != **known,
         None => memory.find_note(edit.id().as_str()).is_none_or(|note| note.declared.is_none()),
     };
-    resources.iter().filter(|resource| is_edit(&***resource) && resource.is_wanted()).filter(is_new).collect()
+    let edits = resources.iter().filter(|resource| is_edit(&***resource) && resource.is_wanted());
+    NewEdits::new(edits.filter(is_new).map(|edit| &**edit))
 }
 
 impl Leftovers {
     /// Comes after the other decisions, since a file that is removed or restored takes its edits along.
     pub fn add_lasting_changes(&mut self, changes: &LastingChanges, facts: &Facts) {
+        let earlier_texts = changes.read_copies(facts);
+        let paths: BTreeSet<&str> = changes.edits.keys().filter_map(ResourceId::find_edited_file).collect();
+        let files: BTreeMap<&str, PathState> =
+            paths.into_iter().filter_map(|path| Some((path, self.read_staying_file(path, facts)?))).collect_map();
+
         for (id, remembered) in &changes.edits {
             let Some(path) = id.find_edited_file() else { continue };
-            let Some(file) = self.read_staying_file(path, facts) else { continue };
+            let Some(file) = files.get(path) else { continue };
 
             match remembered {
                 Some(remembered) if !remembered.has_copy => {}
                 Some(remembered) => {
-                    let may_remove = changes.has_created(path, facts) && !self.declared.has_path(path);
-                    let reversal = build_reversal(remembered, may_remove, facts);
+                    let may_remove = earlier_texts.created_files.contains(path) && !self.declared.has_path(path);
+                    let reversal = earlier_texts.build_reversal(remembered, may_remove);
                     if changes.replaced_edits.contains(id) {
-                        self.add_replaced_edit(reversal, &file);
+                        self.add_replaced_edit(reversal, file);
                     } else {
-                        self.add_edit(id, reversal, &file, facts);
+                        self.add_edit(id, reversal, file, facts);
                     }
                 }
-                None => self.add_edit(id, None, &file, facts),
+                None => self.add_edit(id, None, file, facts),
             }
         }
 
@@ -206,17 +239,21 @@ impl Leftovers {
         };
 
         let is_risky = |path: &str| is_access_path(path) || path == "/etc/fstab";
-        let reason = match reversal.judge(text) {
-            EditState::Gone => return,
-            EditState::ChangedOnNode => "it was changed on the node",
+        let state = (!reversal.is_lasting_removal(text)).then(|| reversal.judge(text));
+        let reason = match state {
             // Such an entry is often deleted once it has done its work.
-            _ if reversal.is_of_removal() => "the lines that it has removed do not return",
+            None => "the lines that it has removed do not return",
+            Some(EditState::Gone) => return,
+            Some(EditState::ChangedOnNode) => "it was changed on the node",
             _ if id.find_edited_file().into_iter().chain(file.real.as_deref()).any(is_risky) => RISKY,
             _ if find_final_reason(&reversal).is_some() => "it is `final`",
             _ if !self.takes_changes_back => NEEDS_SETTING,
             _ if self.jobs.holds_setting(id) => SETTING_REASON,
             // The data may have a new edit for the same line, so the old one goes first.
-            EditState::InForce(_) => return self.add(Arc::new(reversal), (RemovalTurn::Units, usize::MAX), TAKEN_BACK),
+            Some(EditState::InForce(_)) => {
+                let leftover = Leftover::new(id.clone(), Arc::new(reversal), (RemovalTurn::Units, usize::MAX));
+                return self.found.push(Leftover { fate: Some(TAKEN_BACK), ..leftover });
+            }
         };
 
         self.lasting_edits.push(id.clone());
@@ -259,14 +296,4 @@ impl Leftovers {
         self.further_reports.push(LeftoverReport { reversal, ..LeftoverReport::staying(&entry, reason) });
         self.forgotten.extend(is_own.then_some(entry));
     }
-}
-
-/// `None` if the copy is lost, or if another version of suil has written the entry.
-fn build_reversal(edit: &RememberedEdit, removes_empty_file: bool, facts: &Facts) -> Option<RevertedEdit> {
-    let content = match facts.read(&edit.request_copy()).ok()? {
-        FileBeforeEdit::Missing => return None,
-        FileBeforeEdit::Created => Vec::new(),
-        FileBeforeEdit::Present { content } => content,
-    };
-    RevertedEdit::new(edit.to_resource().ok()?, &content, removes_empty_file)
 }

@@ -1,11 +1,9 @@
 //! `block`: several lines between two marker comments, in a file that others edit as well.
 
 use super::edit_attributes::{CommentSign, EditOptions, InsertAt};
-use super::file_edit::{
-    ContentRewrite, build_edit, choose_line_end, declare_edit_kind, join_lines, split_lines, trim_line_end,
-};
+use super::file_edit::{ContentRewrite, build_edit, declare_edit_kind, split_lines, trim_line_end};
+use super::line_search::{LineRange, find_equal_lines, find_line_end, find_lines_matching, replace_lines};
 use crate::resource::shared::*;
-use std::ops::Range;
 use suil_base::core::{digest, shell};
 
 pub const KIND: ResourceKind = declare_edit_kind(
@@ -61,8 +59,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
 
     let (comment, marker) = (attributes.comment.as_str(), attributes.marker.as_deref().unwrap_or("suil"));
     let (begin, end) = (format!("{comment} BEGIN {marker}"), format!("{comment} END {marker}"));
-    let lines = split_lines(&content);
-    if !find_lines(&lines, &begin).is_empty() || !find_lines(&lines, &end).is_empty() {
+    if !find_lines(&content, &begin).is_empty() || !find_lines(&content, &end).is_empty() {
         return Err(from.problem("its content contains its own marker").expected("expected another `marker`"));
     }
 
@@ -70,9 +67,9 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
     build_edit(common, path.clone(), options, BlockEdit { path, attributes, begin, end, content })
 }
 
-/// The positions of the lines that are equal to `text`.
-fn find_lines(lines: &[&[u8]], text: &str) -> Vec<usize> {
-    (0..lines.len()).filter(|position| trim_line_end(lines[*position]) == text.as_bytes()).collect()
+/// The lines that are equal to `text`.
+fn find_lines(content: &[u8], text: &str) -> Vec<LineRange> {
+    find_equal_lines(content, text.as_bytes()).collect()
 }
 
 impl BlockEdit {
@@ -82,50 +79,51 @@ impl BlockEdit {
     }
 
     /// The lines of the file that the block replaces, with their markers. For a new block, the range is empty.
-    fn find_block_range(&self, lines: &[&[u8]]) -> Result<Range<usize>, String> {
+    fn find_block_range(&self, file: &[u8]) -> Result<LineRange, String> {
         let BlockEdit { path, begin, end, .. } = self;
-        let new_position = if self.attributes.at == InsertAt::Start { 0 } else { lines.len() };
-        match (find_lines(lines, begin).as_slice(), find_lines(lines, end).as_slice()) {
-            ([first], [last]) if first < last => Ok(*first..last + 1),
-            ([], []) => Ok(self.find_ansible_block(lines).unwrap_or(new_position..new_position)),
+        let new_position = if self.attributes.at == InsertAt::Start { 0 } else { file.len() };
+        match (find_lines(file, begin).as_slice(), find_lines(file, end).as_slice()) {
+            ([first], [last]) if first.start < last.start => Ok(first.start..last.end),
+            ([], []) => Ok(self.find_ansible_block(file).unwrap_or(new_position..new_position)),
             _ => Err(format!("`{path}` does not contain exactly one `{begin}` followed by one `{end}`")),
         }
     }
 
     /// Finds a block that Ansible has written for the same purpose: more than half of its lines are wanted, or its
     /// markers end with the name of this block.
-    fn find_ansible_block(&self, lines: &[&[u8]]) -> Option<Range<usize>> {
-        let lines = Vec::from_iter(lines.iter().map(|line| String::from_utf8_lossy(trim_line_end(line))));
+    fn find_ansible_block(&self, file: &[u8]) -> Option<LineRange> {
         let content = String::from_utf8_lossy(&self.content);
         let marker = self.begin.split_once(" BEGIN ").map(|(_, marker)| format!(" {marker}"))?;
 
-        let is_begin = |line: &str| line.contains("BEGIN") && line.to_ascii_lowercase().contains("ansible");
-        lines.iter().enumerate().filter(|(_, line)| is_begin(line)).find_map(|(first, begin)| {
-            let end = begin.replacen("BEGIN", "END", 1);
-            let last = first + lines.iter().skip(first).position(|line| *line == end)?;
-            let inside = lines.get(first + 1..last)?.iter().map(|line| line.trim()).filter(|line| !line.is_empty());
+        find_lines_matching(file, lazy_regex::bytes_regex!("(?i-u)ansible")).find_map(|first| {
+            let begin = String::from_utf8_lossy(trim_line_end(&file[first.clone()]));
+            let end = begin.contains("BEGIN").then(|| begin.replacen("BEGIN", "END", 1))?;
+
+            let below = &file[first.end..];
+            let last = find_equal_lines(below, end.as_bytes()).next()?;
+            let inner_text = String::from_utf8_lossy(&below[..last.start]);
+
+            let inside = inner_text.lines().map(str::trim).filter(|line| !line.is_empty());
             let wanted_count =
                 inside.clone().filter(|line| content.lines().any(|wanted| wanted.trim() == *line)).count();
             let is_mostly_wanted = 2 * wanted_count > inside.count();
-            (is_mostly_wanted || begin.ends_with(&marker)).then_some(first..last + 1)
+            (is_mostly_wanted || begin.ends_with(&marker)).then_some(first.start..first.end + last.end)
         })
     }
 }
 
 impl ContentRewrite for BlockEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
-        let mut lines = split_lines(before);
-        let (range, line_end) = (self.find_block_range(&lines)?, choose_line_end(&lines));
+        let (range, line_end) = (self.find_block_range(before)?, find_line_end(before));
 
         let block = [self.begin.as_bytes()].into_iter().chain(self.list_inner_lines()).chain([self.end.as_bytes()]);
         let wanted = if self.present() { block.collect() } else { Vec::new() };
-        if lines[range.clone()].iter().map(|line| trim_line_end(line)).eq(wanted.iter().copied()) {
+        if split_lines(&before[range.clone()]).into_iter().map(trim_line_end).eq(wanted.iter().copied()) {
             return Ok(before.to_vec());
         }
 
         let new_lines = Vec::from_iter(wanted.into_iter().map(|line| [line, line_end].concat()));
-        lines.splice(range, new_lines.iter().map(Vec::as_slice));
-        Ok(join_lines(lines, line_end))
+        Ok(replace_lines(before, [(range, new_lines.concat().as_slice())]))
     }
 
     fn title(&self, path: &str) -> String {

@@ -1,5 +1,6 @@
 //! The attributes that `line`, `block`, `setting` and `replace` have in common.
 
+use super::line_search::LinePattern;
 use crate::resource::shared::{AttributeValue, Attributes, Choice, GivenAttribute};
 use regex::bytes::{Regex, RegexBuilder};
 use suil_base::core::Problem;
@@ -52,6 +53,12 @@ fn read_validation(given: &GivenAttribute<'_>) -> Result<String, Problem> {
 impl AttributeValue for Regex {
     fn read(given: &GivenAttribute<'_>) -> Result<Regex, Problem> {
         build_regex(given, &RegexBuilder::new(&given.text()?))
+    }
+}
+
+impl AttributeValue for LinePattern {
+    fn read(given: &GivenAttribute<'_>) -> Result<LinePattern, Problem> {
+        Regex::read(given).map(LinePattern::new)
     }
 }
 

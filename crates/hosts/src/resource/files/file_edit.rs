@@ -5,6 +5,7 @@ use super::ChangeResult;
 use super::edit_attributes::EditOptions;
 use super::file::decode_text;
 use super::file_access::{self, DesiredAccess, USUAL_FILE_MODE};
+use super::line_search::LineRange;
 use crate::resource::shared::changes::put_script::{build_staging_script, build_validation_script};
 use crate::resource::shared::path::{self, ContentDetail, PathState, PathType};
 use crate::resource::shared::*;
@@ -94,6 +95,11 @@ pub trait ContentRewrite: Send + Sync + std::fmt::Debug {
     fn adds_header(&self) -> bool {
         false
     }
+
+    /// The lines of the content that the edit is about, such as its section; `None` if they are not in one piece.
+    fn find_part(&self, content: &[u8]) -> Option<LineRange> {
+        Some(0..content.len())
+    }
 }
 
 pub(super) fn build_edit(
@@ -171,7 +177,7 @@ impl Resource for FileEdit {
         let real = path::resolve_links(self, &self.path, &state)?;
         let parent_note = if is_new { path::check_parent(self, &self.path, facts, effects)? } else { None };
         let mut change = self.plan_upload(&state, real, after);
-        change.judged_then = parent_note.or(self.options.validation.command.as_deref().map(ChangeNote::validated_by));
+        change.judged_then = parent_note.or(self.validation().map(ChangeNote::validated_by));
 
         let has_secret = self.new_file_mode != USUAL_FILE_MODE;
         if is_new && has_secret {
@@ -213,6 +219,20 @@ impl FileEdit {
         path::request_path(&self.path, ContentDetail::Content)
     }
 
+    pub(super) fn validation(&self) -> Option<&str> {
+        self.options.validation.command.as_deref()
+    }
+
+    /// The content that the edit will find; `None` unless the plan knows it, and the file exists and may be edited.
+    pub(super) fn read_known_content(&self, facts: &Facts, effects: &PlannedEffects) -> Option<Vec<u8>> {
+        let state: PathState = facts.read(&self.request()).ok()?;
+        let is_usable = *state.follow_links().0 == PathType::File
+            && state.stray.is_none()
+            && !effects.is_replaced(&self.path)
+            && !self.is_content_unknown(&state, effects);
+        find_content(&state).filter(|_| is_usable).map(<[u8]>::to_vec)
+    }
+
     /// True if an earlier operation may give the file a content that the plan does not know.
     fn is_content_unknown(&self, state: &PathState, effects: &PlannedEffects) -> bool {
         let adds_text = self.rewrite.present();
@@ -251,8 +271,7 @@ impl FileEdit {
 
     /// The lines of shell code that run `validate`; empty without that attribute.
     fn format_validation(&self, path: &str) -> String {
-        let command = self.options.validation.command.as_deref();
-        command.map(|command| build_validation_script(path, command)).unwrap_or_default()
+        self.validation().map(|command| build_validation_script(path, command)).unwrap_or_default()
     }
 
     /// The change that uploads the edited content to `real`, the path without symlinks.
@@ -338,11 +357,6 @@ pub fn split_lines(content: &[u8]) -> Vec<&[u8]> {
     content.split_inclusive(|byte| *byte == b'\n').collect()
 }
 
-/// The line end for new lines: CRLF if the first line has it, and otherwise LF.
-pub fn choose_line_end(lines: &[&[u8]]) -> &'static [u8] {
-    if lines.first().is_some_and(|line| line.ends_with(b"\r\n")) { b"\r\n" } else { b"\n" }
-}
-
 /// Returns a line without its line end. A CR at the end of the file is removed too, because an edit may add an LF after
 /// it, and the next edit must still read the same line.
 pub fn trim_line_end(line: &[u8]) -> &[u8] {
@@ -352,7 +366,8 @@ pub fn trim_line_end(line: &[u8]) -> &[u8] {
 
 /// Joins the lines. A last line without an end gets one if another line follows.
 pub fn join_lines<'a>(lines: impl IntoIterator<Item = &'a [u8]>, end: &[u8]) -> Vec<u8> {
-    let mut content = Vec::new();
+    let lines = Vec::from_iter(lines);
+    let mut content = Vec::with_capacity(lines.iter().map(|line| line.len() + end.len()).sum());
     for line in lines {
         if !content.is_empty() && !content.ends_with(b"\n") {
             content.extend_from_slice(end);

@@ -4,11 +4,11 @@
 //! the last line that matches `after`, or else at the start or the end. `ensure = "absent"` removes all matching lines.
 
 use super::edit_attributes::{EditOptions, InsertAt};
-use super::file_edit::{
-    ContentRewrite, build_edit, choose_line_end, declare_edit_kind, join_lines, split_lines, trim_line_end,
+use super::file_edit::{ContentRewrite, build_edit, declare_edit_kind, trim_line_end};
+use super::line_search::{
+    LinePattern, LineRange, find_equal_lines, find_line_end, find_lines_by_pattern, replace_lines,
 };
 use crate::resource::shared::*;
-use regex::bytes::Regex;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind =
@@ -21,11 +21,11 @@ struct LineAttributes {
     line: Option<String>,
     /// A regular expression; the first line that matches is replaced.
     #[attribute(name = "match", in_id)]
-    pattern: Option<Regex>,
+    pattern: Option<LinePattern>,
     /// `yes` replaces the last matching line instead of the first.
     last: bool,
     /// A regular expression; a missing line is added after the last line that matches.
-    after: Option<Regex>,
+    after: Option<LinePattern>,
     /// Where in the file a missing line is added.
     at: InsertAt,
     /// `absent` removes all matching lines.
@@ -60,30 +60,35 @@ impl LineAttributes {
         trim_line_end(line) == self.line().as_bytes()
     }
 
-    /// True for a line of the file that this resource may replace or remove.
-    fn matches(&self, line: &[u8]) -> bool {
-        let Some(pattern) = &self.pattern else { return self.is_equal(line) };
+    /// The lines of the file that this resource may replace or remove, in their order.
+    fn find_matches(&self, content: &[u8]) -> Vec<LineRange> {
+        let mut lines = Vec::from_iter(self.pattern.iter().flat_map(|pattern| find_lines_by_pattern(content, pattern)));
+
         // A removal that has only `match` must not remove all blank lines.
-        let has_line = self.present() || !self.line().is_empty();
-        pattern.is_match(trim_line_end(line)) || (has_line && self.is_equal(line))
+        if self.pattern.is_none() || self.present() || !self.line().is_empty() {
+            lines.extend(find_equal_lines(content, self.line().as_bytes()));
+        }
+        lines.sort_by_key(|line| line.start);
+        lines.dedup();
+        lines
     }
 
-    fn find_line_to_replace(&self, lines: &[&[u8]]) -> Option<usize> {
+    fn choose_line_to_replace<'a>(&self, content: &[u8], matches: &'a [LineRange]) -> Option<&'a LineRange> {
         if self.last {
-            return lines.iter().rposition(|line| self.matches(line));
+            return matches.last();
         }
 
         // If the file has the wanted line already, a matching comment above it stays.
-        let has_wanted_line = lines.iter().any(|line| self.is_equal(line));
+        let has_wanted_line = matches.iter().any(|line| self.is_equal(&content[line.clone()]));
         let is_skipped = |line: &[u8]| has_wanted_line && is_comment(line) && !self.is_equal(line);
-        lines.iter().position(|line| self.matches(line) && !is_skipped(line))
+        matches.iter().find(|line| !is_skipped(&content[line.start..line.end]))
     }
 
-    fn find_new_position(&self, lines: &[&[u8]]) -> usize {
-        match self.after.as_ref().and_then(|after| lines.iter().rposition(|line| after.is_match(trim_line_end(line)))) {
-            Some(position) => position + 1,
+    fn find_new_position(&self, content: &[u8]) -> usize {
+        match self.after.as_ref().and_then(|after| find_lines_by_pattern(content, after).pop()) {
+            Some(line) => line.end,
             None if self.at == InsertAt::Start => 0,
-            None => lines.len(),
+            None => content.len(),
         }
     }
 }
@@ -94,21 +99,25 @@ fn is_comment(line: &[u8]) -> bool {
 
 impl ContentRewrite for LineAttributes {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
-        let mut lines = split_lines(before);
-        let end = choose_line_end(&lines);
-        let wanted = [self.line().as_bytes(), end].concat();
-        match self.find_line_to_replace(&lines) {
-            _ if !self.present() => lines.retain(|line| !self.matches(line)),
-            None => lines.insert(self.find_new_position(&lines), &wanted),
-            Some(position) if self.is_equal(lines[position]) => {}
-            Some(position) => {
-                // The line may also exist further down, and must not be there twice.
-                let below = lines.split_off(position).into_iter().skip(1).filter(|line| !self.is_equal(line));
-                lines.push(&wanted);
-                lines.extend(below);
-            }
+        let matches = self.find_matches(before);
+        let remove = |line: &LineRange| (line.clone(), b"".as_slice());
+        if !self.present() {
+            return Ok(replace_lines(before, matches.iter().map(remove)));
         }
-        Ok(join_lines(lines, end))
+
+        let wanted = [self.line().as_bytes(), find_line_end(before)].concat();
+        let Some(replaced) = self.choose_line_to_replace(before, &matches) else {
+            let position = self.find_new_position(before);
+            return Ok(replace_lines(before, [(position..position, wanted.as_slice())]));
+        };
+        if self.is_equal(&before[replaced.clone()]) {
+            return Ok(before.to_vec());
+        }
+
+        // The line may also exist further down, and must not be there twice.
+        let below = matches.iter().filter(|line| line.start > replaced.start);
+        let duplicates = below.filter(|line| self.is_equal(&before[line.start..line.end]));
+        Ok(replace_lines(before, duplicates.map(remove).chain([(replaced.clone(), wanted.as_slice())])))
     }
 
     fn title(&self, path: &str) -> String {
@@ -118,7 +127,7 @@ impl ContentRewrite for LineAttributes {
     fn add_wanted(&self, wanted: &mut PlainValue) {
         wanted.set("ensure", self.ensure.word());
         wanted.set("line", self.line());
-        self.pattern.as_ref().map(Regex::to_string).add_to(wanted, "match");
+        self.pattern.as_ref().map(|pattern| pattern.as_str().to_owned()).add_to(wanted, "match");
         self.last.add_to(wanted, "last");
     }
 
@@ -144,10 +153,10 @@ impl ContentRewrite for LineAttributes {
         }
         if let Some(pattern) = &self.pattern {
             let label = if self.present() { "replaces the line that matches" } else { "removes the lines that match" };
-            searches.push((label, format!("`{pattern}`")));
+            searches.push((label, format!("`{}`", pattern.as_str())));
         }
         if let Some(after) = &self.after {
-            searches.push(("goes after the line that matches", format!("`{after}`")));
+            searches.push(("goes after the line that matches", format!("`{}`", after.as_str())));
         }
         searches
     }
@@ -161,7 +170,7 @@ impl ContentRewrite for LineAttributes {
 
     /// The same edit for the node, if the plan does not know the content of the file.
     fn to_shell_command(&self, path: &str) -> String {
-        let [pattern, after] = [&self.pattern, &self.after].map(|regex| regex.as_ref().map_or("", Regex::as_str));
+        let [pattern, after] = [&self.pattern, &self.after].map(|regex| regex.as_ref().map_or("", LinePattern::as_str));
         if !self.present() {
             return format!("without_line {path} {}", shell::join([self.line(), pattern]));
         }

@@ -116,6 +116,9 @@ impl ContentRewrite for ReplaceEdit {
     fn rewrite(&self, before: &[u8]) -> Result<Vec<u8>, String> {
         let (path, pattern) = (&self.path, self.pattern.as_str());
         let count = self.pattern.find_iter(before).count();
+        if count == 0 {
+            return Ok(before.to_vec());
+        }
         if self.count > 0 && count > self.count {
             return Err(format!("`{path}` contains {count} matches of `{pattern}`, and `count` is {}", self.count));
         }

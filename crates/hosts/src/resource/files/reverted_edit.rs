@@ -1,7 +1,9 @@
 //! Takes back an edit, such as a `line`, that is no longer declared. Only the lines that the edit changed are restored,
 //! so all other changes to the file stay.
 
-use super::file_edit::{ContentRewrite, FileEdit, choose_line_end, find_edit, join_lines, split_lines, trim_line_end};
+use super::edited_lines::EditedLines;
+use super::file_edit::{ContentRewrite, FileEdit, find_edit, join_lines, split_lines, trim_line_end};
+use super::line_search::{find_differing_lines, find_line_end};
 use crate::resource::shared::node_memory::NodeMemory;
 use crate::resource::shared::node_text::redact::HIDDEN;
 use crate::resource::shared::path::{self, PathState, PathType};
@@ -23,9 +25,10 @@ pub struct RevertedEdit {
 #[derive(Debug)]
 struct Reversal {
     original: Arc<dyn ContentRewrite>,
-    /// The file from before the first edit, and the same text with the edit.
-    before: Vec<u8>,
-    after: Vec<u8>,
+    /// The file from before the first edit. Edits that were made together share it.
+    before: Arc<[u8]>,
+    /// What the edit has changed in that text.
+    places: Vec<EditedLines>,
 }
 
 /// The state of an edit in the present text of its file.
@@ -41,17 +44,18 @@ pub enum EditState {
 
 /// Compares two texts. Returns pairs of line ranges in `old` and `new`: the equal ranges with `are_equal`, or else the
 /// differing ones. Ignores line ends.
-fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Range<usize>)> {
+pub(super) fn align(old: &[&[u8]], new: &[&[u8]], are_equal: bool) -> Vec<(Range<usize>, Range<usize>)> {
     let [old, new] = [old, new].map(|lines| Vec::from_iter(lines.iter().map(|line| trim_line_end(line))));
     let ranges = diff_items(&old, &new).into_iter().map(|step| step.as_tag_tuple());
     ranges.filter(|(tag, ..)| (*tag == DiffTag::Equal) == are_equal).map(|(_, old, new)| (old, new)).collect()
 }
 
 /// The lines of `old` that `new` lacks.
-fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
-    let lines = split_lines(old);
+pub(super) fn list_replaced_lines<'a>(old: &'a [u8], new: &[u8]) -> Vec<&'a [u8]> {
+    let [old_range, new_range] = find_differing_lines(old, new);
+    let lines = split_lines(&old[old_range]);
     let are_equal = false;
-    align(&lines, &split_lines(new), are_equal)
+    align(&lines, &split_lines(&new[new_range]), are_equal)
         .into_iter()
         .filter_map(|(range, _)| lines.get(range))
         .flatten()
@@ -70,10 +74,11 @@ fn find_swapped_line(then: &[&[u8]], now: &[&[u8]], added: &Range<usize>) -> Opt
 impl RevertedEdit {
     /// Returns `None` if the edit does not fit the earlier text.
     /// `before` is the content of the file from before the first edit.
-    pub fn new(edit: Arc<dyn Resource>, before: &[u8], removes_empty_file: bool) -> Option<RevertedEdit> {
+    pub fn new(edit: Arc<dyn Resource>, before: Arc<[u8]>, removes_empty_file: bool) -> Option<RevertedEdit> {
         let mut file = find_edit(&*edit)?.0.clone();
-        let after = file.rewrite.rewrite(before).ok()?;
-        let reversal = Arc::new(Reversal { original: file.rewrite, before: before.to_vec(), after });
+        let after = file.rewrite.rewrite(&before).ok()?;
+        let places = EditedLines::list(&*file.rewrite, &before, &after);
+        let reversal = Arc::new(Reversal { original: file.rewrite, before, places });
 
         file.rewrite = reversal.clone();
         // The edit is no longer declared, so it has no place in the data and needs nothing.
@@ -84,6 +89,26 @@ impl RevertedEdit {
     /// True if the edit has removed lines with `ensure: absent`.
     pub fn is_of_removal(&self) -> bool {
         !self.reversal.original.present()
+    }
+
+    /// True if the edit has removed lines, and the file still lacks them.
+    pub fn is_lasting_removal(&self, now: &[u8]) -> bool {
+        let Reversal { original, places, .. } = &*self.reversal;
+        self.is_of_removal() && !places.is_empty() && original.rewrite(now).is_ok_and(|edited| edited == now)
+    }
+
+    pub(super) fn as_edit(&self) -> &FileEdit {
+        &self.file
+    }
+
+    /// Adapts a change of [`RevertedEdit::as_edit`] to a reversal.
+    pub(super) fn complete_change(&self, change: &mut ResourceChange, facts: &Facts) {
+        // The `preparation` would let the node repeat the edit on a file that has changed since the plan. It cannot
+        // do that for a reversal, so the operation fails instead.
+        change.preparation.clear();
+        if let Some(text) = &mut change.diff.text {
+            text.covers.extend(self.list_private_lines(facts).into_iter().map(|line| (line, HIDDEN.to_owned())));
+        }
     }
 
     pub fn judge(&self, now: &[u8]) -> EditState {
@@ -114,27 +139,32 @@ impl RevertedEdit {
 
     /// Returns the state of the file if it is to be removed, because nothing is left in it without the edit.
     fn find_emptied_file(&self, facts: &Facts) -> Option<PathState> {
+        if !self.removes_empty_file {
+            return None;
+        }
+
         let state: PathState = facts.read(&self.file.request()).ok()?;
         let is_emptied = self.judge(state.content.as_deref()?) == EditState::InForce(Vec::new());
-        (self.removes_empty_file && is_emptied && state.kind == PathType::File).then_some(state)
+        (is_emptied && state.kind == PathType::File).then_some(state)
     }
 }
 
 impl Reversal {
     fn list_restored_lines(&self) -> Vec<&[u8]> {
-        list_replaced_lines(&self.before, &self.after)
+        self.places.iter().flat_map(|place| &place.old).map(Vec::as_slice).collect()
     }
 
     fn judge(&self, now: &[u8]) -> EditState {
         let Ok(edited_again) = self.original.rewrite(now) else { return EditState::ChangedOnNode };
-        if self.before == self.after {
+        if self.places.is_empty() {
             return EditState::Gone;
         }
 
         // If repeating the edit changes nothing, the file still has it. If it replaces the same lines as the first
         // time, those lines are back.
         if edited_again == now {
-            self.revert(now).map_or(EditState::ChangedOnNode, EditState::InForce)
+            let reverted = EditedLines::revert(&self.places, &*self.original, now);
+            reverted.or_else(|| self.revert_by_comparison(now)).map_or(EditState::ChangedOnNode, EditState::InForce)
         } else if list_replaced_lines(now, &edited_again) == self.list_restored_lines() {
             EditState::Gone
         } else {
@@ -143,9 +173,10 @@ impl Reversal {
     }
 
     /// Returns `None` if the lines of the edit are no longer in their places.
-    fn revert(&self, now: &[u8]) -> Option<Vec<u8>> {
-        let (before, after, mut lines) = (split_lines(&self.before), split_lines(&self.after), split_lines(now));
-        let line_end = choose_line_end(&lines);
+    fn revert_by_comparison(&self, now: &[u8]) -> Option<Vec<u8>> {
+        let edited = self.original.rewrite(&self.before).ok()?;
+        let (before, after, mut lines) = (split_lines(&self.before), split_lines(&edited), split_lines(now));
+        let line_end = find_line_end(now);
 
         // `locate` finds the current position of a line of `after`.
         let are_equal = true;
@@ -257,14 +288,7 @@ impl Resource for RevertedEdit {
 
         let force = false;
         let mut changes = self.file.compare(facts, effects, force)?;
-        for change in &mut changes {
-            // The `preparation` would let the node repeat the edit on a file that has changed since the plan. It cannot
-            // do that for a reversal, so the operation fails instead.
-            change.preparation.clear();
-            if let Some(text) = &mut change.diff.text {
-                text.covers.extend(self.list_private_lines(facts).into_iter().map(|line| (line, HIDDEN.to_owned())));
-            }
-        }
+        changes.iter_mut().for_each(|change| self.complete_change(change, facts));
         Ok(changes)
     }
 
@@ -287,7 +311,7 @@ mod tests {
 
     fn revert(kind: &str, attributes: &str, before: &str) -> RevertedEdit {
         let edit = build_resource(kind, "/f", &PlainValue::from_yaml(attributes).expect("yaml"), None, None);
-        RevertedEdit::new(edit.expect("an edit"), before.as_bytes(), false).expect("it fits")
+        RevertedEdit::new(edit.expect("an edit"), before.as_bytes().into(), false).expect("it fits")
     }
 
     #[test]

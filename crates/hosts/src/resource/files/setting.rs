@@ -1,9 +1,12 @@
 //! `setting`: one setting in a configuration file that others edit as well.
 
 use super::edit_attributes::{CommentSign, EditOptions};
-use super::file_edit::{ContentRewrite, build_edit, choose_line_end, declare_edit_kind, join_lines, split_lines};
+use super::file_edit::{ContentRewrite, build_edit, declare_edit_kind};
+use super::line_search::{LineRange, find_line_at, find_line_end, find_lines_matching, find_lines_with, replace_lines};
 use super::setting_separator::{AUTOMATIC, find_separator, is_read_by_shell};
 use crate::resource::shared::*;
+use regex::bytes::Regex;
+use std::sync::OnceLock;
 use suil_base::core::shell;
 
 pub const KIND: ResourceKind = declare_edit_kind(
@@ -48,6 +51,8 @@ struct SettingEdit {
     comment: String,
     form: SettingForm,
     ensure: Ensure,
+    /// Finds the key in upper and lower case. It is only built for a file of the form `Blocks`.
+    key_pattern: Arc<OnceLock<Option<Regex>>>,
 }
 
 /// The form of the sections in the file.
@@ -94,6 +99,7 @@ fn build(from: &ResourceAttributes<'_>) -> BuiltResource {
         comment: comment.to_owned(),
         form,
         ensure: attributes.ensure,
+        key_pattern: Arc::default(),
     };
     setting.check_recognised_again(from)?;
     build_edit(common, path, attributes.options, setting)
@@ -175,8 +181,7 @@ impl SettingEdit {
 
     /// Returns the same setting with the separator that `content` uses.
     fn adapt_to(&self, content: &[u8]) -> SettingEdit {
-        let separator =
-            find_separator(&String::from_utf8_lossy(content), &self.key, &self.comment, self.section.is_some());
+        let separator = find_separator(content, &self.key, &self.comment, self.section.is_some());
         let form = if separator == " " { SettingForm::Blocks } else { self.form };
         SettingEdit { separator: separator.to_owned(), follows_file: false, form, ..self.clone() }
     }
@@ -241,24 +246,73 @@ impl SettingEdit {
         is_commented && !is_sentence && self.find_value(rest).is_some()
     }
 
-    /// The positions of the lines that belong to the wanted section, including its headers.
-    fn find_section_lines(&self, lines: &[&[u8]]) -> Vec<usize> {
-        let wanted = self.section.as_ref().and_then(|section| self.read_header(self.build_header(section).as_bytes()));
-        let ignores_sections = self.form == SettingForm::Flat && wanted.is_none();
-
-        let (mut current_section, mut positions) = (None, Vec::new());
-        for (position, line) in lines.iter().enumerate() {
-            current_section = self.read_header(line).or(current_section);
-            if ignores_sections || current_section == wanted {
-                positions.push(position);
+    /// The lines that begin a section, each with its name. With `hint`, sections with other names may be left out.
+    fn find_headers<'a>(
+        &'a self,
+        content: &'a [u8],
+        hint: Option<&'a [u8]>,
+    ) -> impl Iterator<Item = (LineRange, Vec<u8>)> {
+        let candidates: Box<dyn Iterator<Item = LineRange>> = match self.form {
+            SettingForm::Blocks => {
+                Box::new(find_lines_matching(content, lazy_regex::bytes_regex!(r"(?i-u)(match|host)\s")))
             }
-        }
-        positions
+            _ => Box::new(find_lines_with(content, hint.unwrap_or(b"["))),
+        };
+        candidates.filter_map(move |line| Some((line.clone(), self.read_header(&content[line])?)))
     }
-}
 
-fn join_lines_except(lines: &[&[u8]], removed: &[usize], end: &[u8]) -> Vec<u8> {
-    join_lines((0..lines.len()).filter(|at| !removed.contains(at)).map(|at| lines[at]), end)
+    /// The parts of the file that belong to the wanted section, including their headers.
+    fn find_sections(&self, content: &[u8]) -> Vec<LineRange> {
+        let find_end = |start: usize| match self.find_headers(&content[start..], None).next() {
+            Some((header, _)) => start + header.start,
+            None => content.len(),
+        };
+
+        let wanted = self.section.as_ref().and_then(|section| self.read_header(self.build_header(section).as_bytes()));
+        let Some(wanted) = wanted else {
+            let end = if self.form == SettingForm::Flat { content.len() } else { find_end(0) };
+            return Vec::from_iter((end > 0).then_some(0..end));
+        };
+
+        let headers = self.find_headers(content, Some(&wanted)).filter(|(_, name)| *name == wanted);
+        headers.map(|(header, _)| header.start..find_end(header.end)).collect()
+    }
+
+    /// The lines of these sections that contain the key, without headers.
+    fn find_lines_with_key(&self, content: &[u8], sections: &[LineRange]) -> Vec<LineRange> {
+        let build_pattern = || Regex::new(&format!("(?i){}", regex::escape(&self.key))).ok();
+
+        let mut lines = Vec::new();
+        for section in sections {
+            let text = &content[section.clone()];
+            let found: Vec<LineRange> = match self.form {
+                SettingForm::Blocks => match self.key_pattern.get_or_init(build_pattern) {
+                    Some(pattern) => find_lines_matching(text, pattern).collect(),
+                    None => find_lines_with(text, b"").collect(),
+                },
+                _ => find_lines_with(text, self.key.as_bytes()).collect(),
+            };
+            lines.extend(found.into_iter().map(|line| section.start + line.start..section.start + line.end));
+        }
+        lines.retain(|line| self.read_header(&content[line.clone()]).is_none());
+        lines
+    }
+
+    /// Returns the place of a new setting, and the lines that go before it.
+    fn place_new_line(&self, content: &[u8], sections: &[LineRange]) -> (usize, Vec<u8>) {
+        if let Some(section) = self.section.as_ref().filter(|_| sections.is_empty()) {
+            // The section is missing. It is added at the end, after an empty line.
+            let end = find_line_end(content);
+            let last_line = &content[find_line_at(content, content.len().saturating_sub(1))];
+            let gap: &[u8] = if last_line.trim_ascii().is_empty() { b"" } else { end };
+            return (content.len(), [gap, self.build_header(section).as_bytes(), end].concat());
+        }
+
+        let find_last_sign =
+            |section: &LineRange| Some(section.start + content[section.clone()].trim_ascii_end().len().checked_sub(1)?);
+        let last_sign = sections.iter().rev().find_map(find_last_sign);
+        (last_sign.map_or(0, |position| find_line_at(content, position).end), Vec::new())
+    }
 }
 
 impl ContentRewrite for SettingEdit {
@@ -267,38 +321,40 @@ impl ContentRewrite for SettingEdit {
             return self.adapt_to(before).rewrite(before);
         }
 
-        let mut lines = split_lines(before);
-        let end = choose_line_end(&lines);
-        let section_lines = self.find_section_lines(&lines);
-        let mut candidates = section_lines.iter().copied().filter(|at| self.read_header(lines[*at]).is_none());
-        let mut active = Vec::from_iter(candidates.clone().filter(|at| self.is_active(lines[*at])));
+        let read = |line: &LineRange| &before[line.clone()];
+        let remove = |line: LineRange| (line, b"".as_slice());
+        let sections = self.find_sections(before);
+        let candidates = self.find_lines_with_key(before, &sections);
+        let mut active = Vec::from_iter(candidates.iter().filter(|line| self.is_active(read(line))).cloned());
         if !self.present() {
-            return Ok(join_lines_except(&lines, &active, end));
+            return Ok(replace_lines(before, active.into_iter().map(remove)));
         }
 
         // The last line that sets the key is replaced. In the files of SSH, the earlier ones are removed.
-        let replaced = active.pop().or_else(|| candidates.rfind(|at| self.is_commented_default(lines[*at])));
+        let replaced =
+            active.pop().or_else(|| candidates.into_iter().rfind(|line| self.is_commented_default(read(line))));
         let duplicates = if self.form == SettingForm::Blocks { active } else { Vec::new() };
 
-        let indent = Vec::from_iter(replaced.iter().flat_map(|at| lines[*at]).copied().take_while(is_blank));
-        let new_line = [indent.as_slice(), self.build_line().as_bytes(), end].concat();
-        let header = self.section.as_ref().map(|section| [self.build_header(section).as_bytes(), end].concat());
-        match (replaced, &header) {
-            (Some(at), _) if self.has_wanted_value(lines[at]) => {}
-            (Some(at), _) => lines[at] = &new_line,
-            // The section is missing. It is added at the end, after an empty line.
-            (None, Some(header)) if section_lines.is_empty() => {
-                if lines.last().is_some_and(|line| !line.trim_ascii().is_empty()) {
-                    lines.push(end);
-                }
-                lines.extend([header.as_slice(), &new_line]);
+        let new_line = [self.build_line().as_bytes(), find_line_end(before)].concat();
+        let (place, text) = match replaced {
+            Some(line) if self.has_wanted_value(read(&line)) => (line.clone(), read(&line).to_vec()),
+            Some(line) => {
+                let indent = read(&line).iter().copied().take_while(is_blank);
+                (line, indent.chain(new_line).collect())
             }
-            (None, _) => {
-                let last_filled = section_lines.iter().rfind(|at| !lines[**at].trim_ascii().is_empty());
-                lines.insert(last_filled.map_or(0, |at| at + 1), &new_line);
+            None => {
+                let (position, header) = self.place_new_line(before, &sections);
+                (position..position, [header, new_line].concat())
             }
+        };
+        Ok(replace_lines(before, duplicates.into_iter().map(remove).chain([(place, text.as_slice())])))
+    }
+
+    fn find_part(&self, content: &[u8]) -> Option<LineRange> {
+        if self.follows_file {
+            return self.adapt_to(content).find_part(content);
         }
-        Ok(join_lines_except(&lines, &duplicates, end))
+        <[LineRange; 1]>::try_from(self.find_sections(content)).ok().map(|[section]| section)
     }
 
     fn title(&self, path: &str) -> String {

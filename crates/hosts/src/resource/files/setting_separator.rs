@@ -1,5 +1,8 @@
 //! Finds the text that a file has between keys and values. `find_separator` in `files/edit.sh` has the same rules.
 
+use super::line_search::{find_differing_lines, find_lines_with};
+use std::cell::RefCell;
+
 /// The value of the attribute `separator` that lets suil choose.
 pub const AUTOMATIC: &str = "auto";
 
@@ -18,25 +21,90 @@ pub fn is_read_by_shell(path: &str) -> bool {
 }
 
 /// Returns the separator with the most votes. A file with `[sections]` never has a blank separator.
-pub fn find_separator(content: &str, key: &str, comment: &str, has_sections: bool) -> &'static str {
-    let weigh = |line: &str| {
-        let text = line.trim_start_matches(comment).trim_start();
-        let (name, separator) = split_setting(text, key)?;
-        let is_commented = text.len() < line.len();
-        match (name == key, is_commented) {
-            (true, false) => Some((separator, OWN_LINE)),
-            // Without `=`, a comment that begins with the key may be a sentence.
-            (true, true) if separator.contains('=') => Some((separator, COMMENTED_DEFAULT)),
-            (_, true) => None,
-            (false, false) => Some((separator, 1)),
-        }
-    };
-    let votes: Vec<(&str, usize)> = content.lines().map(str::trim).filter_map(weigh).collect();
-    let count = |separator: &&str| votes.iter().filter(|vote| vote.0 == *separator).map(|vote| vote.1).sum::<usize>();
+pub fn find_separator(content: &[u8], key: &str, comment: &str, has_sections: bool) -> &'static str {
+    // Only the lines with the key vote differently from one setting to the next.
+    let mut votes = count_general_votes(content, comment);
+    for line in find_lines_with(content, key.as_bytes()) {
+        votes.replace(
+            Votes::count(&content[line.clone()], None, comment),
+            Votes::count(&content[line], Some(key), comment),
+        );
+    }
 
-    let allowed = SEPARATORS.into_iter().filter(|separator| !has_sections || *separator != " ");
+    let candidates = SEPARATORS.into_iter().zip(votes.0);
+    let allowed = candidates.filter(|(separator, _)| !has_sections || *separator != " ");
     // `max_by_key` returns the last of equal items, so the reversal lets the earlier separator win a tie.
-    allowed.rev().max_by_key(count).unwrap_or(SEPARATORS[0])
+    allowed.rev().max_by_key(|(_, count)| *count).map_or(SEPARATORS[0], |(separator, _)| separator)
+}
+
+/// For each of the [`SEPARATORS`].
+#[derive(Clone, Copy, Default)]
+struct Votes([usize; 4]);
+
+impl Votes {
+    fn count(lines: &[u8], key: Option<&str>, comment: &str) -> Votes {
+        let weigh = |line: &str| {
+            let text = line.trim_start_matches(comment).trim_start();
+            let (name, separator) = split_setting(text, key.unwrap_or_default())?;
+            let is_commented = text.len() < line.len();
+            match (Some(name) == key, is_commented) {
+                (true, false) => Some((separator, OWN_LINE)),
+                // Without `=`, a comment that begins with the key may be a sentence.
+                (true, true) if separator.contains('=') => Some((separator, COMMENTED_DEFAULT)),
+                (_, true) => None,
+                (false, false) => Some((separator, 1)),
+            }
+        };
+
+        let mut votes = Votes::default();
+        for (separator, weight) in String::from_utf8_lossy(lines).lines().map(str::trim).filter_map(weigh) {
+            if let Some((count, _)) = votes.0.iter_mut().zip(SEPARATORS).find(|(_, own)| *own == separator) {
+                *count += weight;
+            }
+        }
+        votes
+    }
+
+    fn replace(&mut self, old: Votes, new: Votes) {
+        for ((count, old), new) in self.0.iter_mut().zip(old.0).zip(new.0) {
+            *count = *count + new - old;
+        }
+    }
+}
+
+struct CountedText {
+    content: Vec<u8>,
+    comment: String,
+    votes: Votes,
+}
+
+/// The votes of all lines for a key that the file lacks. Each setting of a file finds almost the same text as the one before it, so
+/// only the lines that differ from a recent text are counted.
+fn count_general_votes(content: &[u8], comment: &str) -> Votes {
+    /// A plan looks at a file before its edits, between them, and after them.
+    const MOST_TEXTS: usize = 4;
+    const MOST_DIFFERING_BYTES: usize = 512;
+    thread_local!(static RECENT: RefCell<Vec<CountedText>> = const { RefCell::new(Vec::new()) });
+
+    RECENT.with_borrow_mut(|recent| {
+        let compare = |(position, known): (usize, &CountedText)| {
+            let [old, new] = find_differing_lines(&known.content, content);
+            (known.comment == comment && old.len() + new.len() <= MOST_DIFFERING_BYTES).then_some((position, old, new))
+        };
+
+        let votes = match recent.iter().enumerate().find_map(compare) {
+            Some((position, old, new)) => {
+                let CountedText { content: known, mut votes, .. } = recent.remove(position);
+                votes.replace(Votes::count(&known[old], None, comment), Votes::count(&content[new], None, comment));
+                votes
+            }
+            None => Votes::count(content, None, comment),
+        };
+
+        recent.insert(0, CountedText { content: content.to_vec(), comment: comment.to_owned(), votes });
+        recent.truncate(MOST_TEXTS);
+        votes
+    })
 }
 
 /// Returns the name and the separator. Only `key` may have blanks in it.

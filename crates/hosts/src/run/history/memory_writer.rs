@@ -186,8 +186,9 @@ impl MemoryWriter {
     }
 
     fn note_edits(&mut self, planned_node: &PlannedNode, plan: &NodePlan) {
+        let positions = plan.index_operations();
         for (id, update) in update_edits(&planned_node.desired, plan, &self.memory, &self.mask) {
-            match plan.operations.iter().find(|operation| operation.resources.contains(&id)) {
+            match positions.get(&id).and_then(|position| plan.operations.get(*position)) {
                 Some(operation) => self.by_operation.entry(operation.id).or_default().join(update),
                 None => self.upkeep.join(update),
             }
@@ -279,8 +280,9 @@ impl MemoryWriter {
                 |one: &&StoredEntry<PendingCause>| one.command == *id && declared.contains(&one.cause);
             let mut entries = Vec::from_iter(self.memory.pending_causes.iter().filter(is_earlier_cause).cloned());
 
-            for operation in plan.operations.iter().take(command.id - 1) {
-                let Some(cause) = operation.resources.iter().find(|one| declared.contains(one)) else { continue };
+            let earlier = plan.operations.iter().take(command.id - 1);
+            let changed = earlier.flat_map(|operation| operation.resources.iter().map(move |id| (operation, id)));
+            for (operation, cause) in changed.filter(|(_, id)| declared.contains(id)) {
                 let trigger = PendingTrigger::between(&operation.change, &command.change).masked(&self.mask);
 
                 if trigger.action == TriggerAction::Run && self.is_public(&format!("{cause} {id}")) {

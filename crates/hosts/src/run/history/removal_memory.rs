@@ -1,8 +1,10 @@
 //! Decides what a node remembers so that a later run can tell what has left the data: its edits, commands, roles and modules.
 
-use crate::plan::node_memory::{MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit, SetupCommand, name_subject};
+use crate::plan::node_memory::{
+    MemoryEntry, MemoryUpdate, NodeMemory, RememberedEdit, SetupCommand, StoredEntry, name_subject,
+};
 use crate::plan::{DesiredState, NodePlan, Resource, ResourceId, is_edit};
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::{BTreeMap, BTreeSet, HashMap};
 use suil_base::core::Mask;
 
 /// The changes of the memory for each edit that is new, has changed, or has left the data.
@@ -17,39 +19,77 @@ pub(super) fn update_edits(
         updates.entry(edit.id.clone()).or_default().forget(edit);
     }
 
+    let mut stored_by_id: HashMap<&ResourceId, Vec<&StoredEntry<RememberedEdit>>> = HashMap::new();
+    memory.edits.iter().for_each(|stored| stored_by_id.entry(&stored.id).or_default().push(stored));
+    let positions = plan.index_operations();
+
+    // By the position of their operation.
+    let mut edits: BTreeMap<Option<usize>, Vec<EditMemory<'_>>> = BTreeMap::new();
     for module in &desired.parts {
         for edit in module.resources.iter().filter(|resource| is_edit(&***resource)) {
             let text = RememberedEdit::new(&**edit, false).encode();
             let has_secret = module.depends_on_secret(&**edit) || mask.apply(&text) != text;
-            updates.insert(edit.id(), update_edit(&**edit, has_secret, plan, memory));
+
+            let id = edit.id();
+            let (stored, position) = (stored_by_id.get(&id).map_or(&[][..], Vec::as_slice), positions.get(&id));
+            let entry = if has_secret { None } else { build_entry(&**edit, stored, position.is_some(), memory) };
+            edits.entry(position.copied()).or_default().push(EditMemory { id, stored, entry });
         }
+    }
+
+    for mut joined in edits.into_values() {
+        RememberedEdit::share_copy(&mut Vec::from_iter(
+            joined.iter_mut().filter_map(EditMemory::find_entry_with_new_copy),
+        ));
+        updates.extend(joined.into_iter().map(EditMemory::into_update));
     }
     updates
 }
 
-fn update_edit(edit: &dyn Resource, has_secret: bool, plan: &NodePlan, memory: &NodeMemory) -> MemoryUpdate {
-    let id = edit.id();
-    let known = Vec::from_iter(memory.edits.iter().filter(|known| known.id == id));
-    let had_copy = known.iter().any(|known| known.has_copy);
+/// What the node remembers of an edit in the data, before and after the run.
+struct EditMemory<'a> {
+    id: ResourceId,
+    stored: &'a [&'a StoredEntry<RememberedEdit>],
+    /// `None` if the edit is not to be remembered.
+    entry: Option<RememberedEdit>,
+}
 
-    let entry = RememberedEdit::new(edit, had_copy || plan.changes(&id));
+impl EditMemory<'_> {
+    fn find_entry_with_new_copy(&mut self) -> Option<&mut RememberedEdit> {
+        let had_copy = self.stored.iter().any(|stored| stored.has_copy);
+        self.entry.as_mut().filter(|entry| entry.has_copy && !had_copy)
+    }
+
+    fn into_update(mut self) -> (ResourceId, MemoryUpdate) {
+        let mut update = MemoryUpdate::default();
+        if let Some(entry) = self.find_entry_with_new_copy() {
+            update.copy_before_edit(entry);
+        }
+
+        let (same, outdated): (Vec<&StoredEntry<_>>, Vec<_>) =
+            self.stored.iter().copied().partition(|stored| self.entry.as_ref() == Some(&***stored));
+        outdated.into_iter().for_each(|stored| update.forget(stored));
+        if let Some(entry) = self.entry.filter(|_| same.is_empty()) {
+            update.remember(&entry);
+        }
+        (self.id, update)
+    }
+}
+
+fn build_entry(
+    edit: &dyn Resource,
+    stored: &[&StoredEntry<RememberedEdit>],
+    is_changed: bool,
+    memory: &NodeMemory,
+) -> Option<RememberedEdit> {
+    if let Some(with_copy) = stored.iter().find(|stored| stored.has_copy) {
+        return Some(with_copy.redeclare(edit));
+    }
 
     // The file may have the text of an earlier run, so a copy would not show what the edit has replaced.
-    let was_unremembered = known.is_empty()
-        && memory.find_note(id.as_str()).is_some_and(|note| note.declared.is_some() || !plan.changes(&id));
-    let is_remembered = !(has_secret || was_unremembered && edit.is_wanted());
-
-    let mut update = MemoryUpdate::default();
-    for outdated in known.iter().filter(|known| !is_remembered || ****known != entry) {
-        update.forget(outdated);
-    }
-    if is_remembered && !known.iter().any(|known| ***known == entry) {
-        update.remember(&entry);
-    }
-    if is_remembered && entry.has_copy && !had_copy {
-        update.copy_before_edit(&entry);
-    }
-    update
+    let was_unremembered = stored.is_empty()
+        && memory.find_note(edit.id().as_str()).is_some_and(|note| note.declared.is_some() || !is_changed);
+    (!was_unremembered || !edit.is_wanted()).then(|| RememberedEdit::new(edit, is_changed))
 }
 
 pub(super) fn update_setup_commands(desired: &DesiredState, memory: &NodeMemory, mask: &Mask) -> MemoryUpdate {

@@ -3,7 +3,7 @@
 use crate::plan::review::{Concern, evidence::ReviewInput};
 use crate::plan::{ResourceId, node_memory::NodeMemory};
 use crate::rules::Rule;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, HashSet};
 use suil_base::core::Problem;
 
 pub(super) fn check_lines(input: &ReviewInput<'_>) -> Vec<Concern> {
@@ -21,10 +21,12 @@ pub(super) fn check_lines(input: &ReviewInput<'_>) -> Vec<Concern> {
     let lines =
         last_edits.iter().flat_map(|(path, text)| text.after.lines().map(move |line| format!("{path}: {line}")));
 
+    let declared: HashSet<ResourceId> = input.desired.resources().map(|resource| resource.id()).collect();
+
     let mut concerns = Vec::new();
     for id in lines.map(|name| ResourceId::new("line", &name)) {
         let was_declared = memory.find_note(id.as_str()).is_some_and(|note| note.declared.is_some());
-        if was_declared && input.desired.resources().all(|resource| resource.id() != id) {
+        if was_declared && !declared.contains(&id) {
             let problem = Problem::new(format!("`{id}` has left the data, but stays in the file"))
                 .help("to remove the line, declare it with `ensure: absent`");
             concerns.push(Concern::new(Rule::StayingLine, input.name_node(problem)));

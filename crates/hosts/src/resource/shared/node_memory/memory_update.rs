@@ -9,7 +9,7 @@ use super::{
 };
 use crate::resource::shared::{Choice, ResourceId};
 use indexmap::IndexMap;
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::shell;
 
 /// The word in place of the origin for a line that the list does not have, or must lose.
@@ -24,7 +24,7 @@ pub struct MemoryUpdate {
     /// The files whose digests the node adds after the operation.
     contents: Vec<String>,
     /// The files that the node copies before the operation, each as the name of the copy and the path of the file.
-    copies: Vec<[String; 2]>,
+    copies: BTreeSet<[String; 2]>,
     /// By module and resource: the new pending trigger, or `None` to remove it.
     triggers: IndexMap<(String, String), Option<PendingTrigger>>,
     /// The new JSON of the unproven runs. An empty text removes their file.
@@ -59,7 +59,7 @@ impl MemoryUpdate {
 
     /// Keeps the text that the file of an edit has before the operation.
     pub fn copy_before_edit(&mut self, edit: &RememberedEdit) {
-        self.copies.push(edit.name_copy());
+        self.copies.insert(edit.name_copy());
     }
 
     /// Removes a resource.

@@ -15,6 +15,9 @@ pub struct RememberedEdit {
     content: Option<String>,
     /// True if the node has a copy of the file from before the edit. Otherwise suil has not changed the file.
     pub has_copy: bool,
+    /// The name of that copy, if it was made for several edits of one operation.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    shared_copy: Option<String>,
 }
 
 impl JsonEntry for RememberedEdit {
@@ -30,7 +33,21 @@ impl RememberedEdit {
         };
 
         let (path, attributes) = (declaration.name.clone(), declaration.attributes.to_json_line());
-        RememberedEdit { id: edit.id(), path, attributes, content, has_copy }
+        RememberedEdit { id: edit.id(), path, attributes, content, has_copy, shared_copy: None }
+    }
+
+    /// The entry for another declaration of the same edit. It keeps the copy.
+    pub fn redeclare(&self, edit: &dyn Resource) -> RememberedEdit {
+        RememberedEdit { shared_copy: self.shared_copy.clone(), ..RememberedEdit::new(edit, self.has_copy) }
+    }
+
+    /// Gives these edits of one file the same copy. None of them may have a copy yet, so no other entry needs an older copy of
+    /// this name.
+    pub fn share_copy(edits: &mut [&mut RememberedEdit]) {
+        if edits.len() > 1 {
+            let name = build_node_key(&Vec::from_iter(edits.iter().map(|edit| edit.id.as_str())).join("\n"));
+            edits.iter_mut().for_each(|edit| edit.shared_copy = Some(name.clone()));
+        }
     }
 
     pub fn to_resource(&self) -> BuiltResource {
@@ -42,7 +59,7 @@ impl RememberedEdit {
     /// The arguments of the shell function `keep_before_edit`: the name of the copy, and the file.
     pub(super) fn name_copy(&self) -> [String; 2] {
         // `build_node_key` makes a short file name from any text, not only from the name of a node.
-        [build_node_key(self.id.as_str()), self.path.clone()]
+        [self.shared_copy.clone().unwrap_or_else(|| build_node_key(self.id.as_str())), self.path.clone()]
     }
 
     pub fn request_copy(&self) -> FactRequest {

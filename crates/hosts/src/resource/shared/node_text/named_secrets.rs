@@ -3,7 +3,7 @@
 use std::borrow::Cow;
 use suil_base::core::mask::mask_url_passwords;
 use suil_base::core::secret_names::{
-    ends_with_credential_name, ends_with_secret_name, is_switch_or_empty, split_at_assignments,
+    ends_with_credential_name, ends_with_secret_name, is_switch_or_empty, may_name_a_secret, split_at_assignments,
 };
 
 /// Folders with files that contain secrets: the paths of such files may be shown.
@@ -17,6 +17,12 @@ pub fn cover_named_secrets<'a>(text: &'a str, cover: &dyn Fn(&str) -> String) ->
         true => Cow::Borrowed(text),
         false => Cow::Owned(covered.concat()),
     }
+}
+
+/// False only if [`cover_named_secrets`] would change nothing. For many lines at once, it is much faster.
+pub fn may_have_named_secret(text: &str) -> bool {
+    // Some other letters count as those of ASCII if case is ignored.
+    !text.is_ascii() || may_name_a_secret(text) || text.contains("://")
 }
 
 /// Splits a line into the text before the secret, and the rest. The line has `NAME=VALUE` or `NAME: VALUE`, or is just

@@ -1,10 +1,11 @@
 //! Hides lines of the node's current files: they may contain a secret from an earlier run or another person.
 
-use super::named_secrets::cover_named_secrets;
+use super::named_secrets::{cover_named_secrets, may_have_named_secret};
 use super::redact::HIDDEN;
 use crate::resource::shared::node_memory::{NodeMemory, name_path_subject};
 use crate::resource::shared::path::{PATH_FACT, PathState, PathType, list_folders_above};
 use crate::resource::shared::{FactRequest, Facts, Fields, Resource, ResourceChange};
+use std::cell::LazyCell;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::secret_shapes::{cover_possible_tokens, find_private_keys};
@@ -28,7 +29,8 @@ pub fn cover_private_lines(
 
     let memory = NodeMemory::read(found);
     let is_open = is_readable_by_all(resource, found);
-    let wanted: BTreeSet<String> = owners.iter().flat_map(|owner| list_wanted_lines(&**owner, found)).collect();
+    let wanted: LazyCell<BTreeSet<String>, _> =
+        LazyCell::new(|| owners.iter().flat_map(|owner| list_wanted_lines(&**owner, found)).collect());
 
     for change in changes {
         let Some(text) = &mut change.diff.text else { continue };
@@ -57,8 +59,16 @@ pub fn cover_private_lines(
 pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String, String> {
     let keys = find_private_keys(text);
 
+    // A large file has few such lines, so most of it is ruled out in whole pieces.
+    let is_suspect = |piece: &&str| {
+        !keys.is_empty()
+            || may_have_named_secret(piece)
+            || !is_own_text && cover_possible_tokens(piece, HIDDEN) != *piece
+    };
+    let lines = split_into_pieces(text).filter(is_suspect).flat_map(str::lines);
+
     let mut covers = BTreeMap::new();
-    for line in text.lines().filter(|line| !line.trim().is_empty()) {
+    for line in lines.filter(|line| !line.trim().is_empty()) {
         let mut shown = cover_named_secrets(line, &|_| HIDDEN.to_owned()).into_owned();
         // A longer row of a key may also stand within other text, for example between quotes.
         let is_in_key =
@@ -74,6 +84,18 @@ pub fn cover_possible_secrets(text: &str, is_own_text: bool) -> BTreeMap<String,
         }
     }
     covers
+}
+
+/// Splits a text after whole lines.
+fn split_into_pieces(mut text: &str) -> impl Iterator<Item = &str> {
+    const SHORTEST_PIECE: usize = 2048;
+
+    std::iter::from_fn(move || {
+        let line_end = text.as_bytes().get(SHORTEST_PIECE..).and_then(|rest| memchr::memchr(b'\n', rest));
+        let (piece, rest) = text.split_at_checked(line_end.map_or(text.len(), |end| SHORTEST_PIECE + end + 1))?;
+        text = rest;
+        (!piece.is_empty()).then_some(piece)
+    })
 }
 
 /// The part of any fact that has the text of a file.
@@ -156,6 +178,24 @@ mod tests {
         let [planned] = planned.as_slice() else { panic!("{planned:?}") };
         let text = planned.change.diff.text.as_ref().expect("a text");
         text.redacted(&suil_base::core::Mask::new()).1
+    }
+
+    #[test]
+    fn a_possible_secret_is_found_at_any_place_of_a_long_text() {
+        let lines = [
+            "DB_PASSWORD=Canary71",
+            "bindpw Canary71",
+            "cli_auth: Canary71",
+            "apiKey = Canary71",
+            "rocommunity Canary71",
+            "url = https://kim:Canary71@example.com/",
+            "mysqldump -uroot -pCanary71 shop",
+            "license 9f86d081884c7d659a2feaa0c55ad015",
+        ];
+        for (line, above) in lines.into_iter().flat_map(|line| [0, 511, 512, 513, 1500].map(|above| (line, above))) {
+            let text = format!("{}{line}\n{}", "a b\n".repeat(above), "a b\n".repeat(1500 - above));
+            assert_eq!(Vec::from_iter(cover_possible_secrets(&text, false).into_keys()), [line], "{above}");
+        }
     }
 
     #[test]
