@@ -89,6 +89,16 @@ fn an_edit_that_builds_on_an_earlier_one_gets_its_own_copy() {
 }
 
 #[test]
+fn a_line_that_takes_its_place_from_an_earlier_edit_is_taken_back() {
+    let sandbox = create_sandbox("[a]\nx\n");
+    let entries = repeat("'line @/f: [b§]': {}", 0..10);
+    apply(&sandbox, &[entries.clone(), vec![r"'line @/f: new': {after: '^\['}".to_owned()]].concat());
+
+    apply(&sandbox, &entries);
+    assert_eq!(sandbox.read_node_file("f"), "[a]\nx\n".to_owned() + &repeat("[b§]\n", 0..10).concat());
+}
+
+#[test]
 fn edits_of_two_files_may_alternate_and_a_created_file_goes_with_its_last_line() {
     let sandbox = create_sandbox("x\n");
     let entries = repeat("'line @/f: a §': {}\n  'line @/g: b §': {create: yes}", 0..12);

@@ -55,7 +55,7 @@ use schema::Schema;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{CollectMap, Place, PlainValue, Problem, ProblemSubject, Problems, Result};
-use suil_base::data::{YamlKind, YamlValue};
+use suil_base::data::YamlValue;
 use suil_base::template::{ModuleFiles, ModuleFinder};
 
 /// Builds a resource from its kind, name and attributes.
@@ -199,7 +199,7 @@ impl Module {
         let schema = self.inner.schema()?;
         let config = schema::check::check_config(&self.inner.name, schema.as_deref(), slice, header, reveal)
             .map_err(|problems| self.explain_missing_os_values(problems, header))?;
-        let is_complete = !slice.is_some_and(|slice| slice.any(&|kind| matches!(kind, YamlKind::Lookup(_))));
+        let is_complete = !slice.is_some_and(schema::check::has_open_lookup);
         Ok(ModuleConfig { data: slice.cloned(), is_complete, ..config })
     }
 

@@ -106,7 +106,10 @@ impl LastingChanges {
         });
         let copies = self.edits.values().flatten().map(RememberedEdit::request_copy);
         let units = self.units.keys().map(|unit| service::request_unit(unit));
-        files.chain(copies).chain(units).chain(self.data.iter().flat_map(StayingData::requests)).collect()
+        let requests = files.chain(copies).chain(units).chain(self.data.iter().flat_map(StayingData::requests));
+
+        // The node would send a file once for each of its edits.
+        Vec::from_iter(BTreeSet::from_iter(requests))
     }
 
     /// The copies that the node has kept of the edited files, by their requests. Several edits may share one.

@@ -1,6 +1,7 @@
 //! Joins many edits of one file into one change, so that the file is shown, sent, checked and saved once. The change
 //! has only the edits that alter the file, so each edit still fires its own triggers.
 
+use super::edited_lines::EditedLines;
 use super::file_edit::{ContentRewrite, FileEdit, find_edit};
 use super::reverted_edit::{RevertedEdit, list_replaced_lines};
 use crate::resource::shared::access_paths::is_access_path;
@@ -141,18 +142,16 @@ impl<'a> EditTrial<'a> {
         fits
     }
 
-    /// True if the edit would replace and add the same lines without the earlier edits. The node keeps one copy of the file for all
-    /// joined edits, and that copy must show what each of them has done, so that it can be taken back by itself.
+    /// True if the edit can be taken back with the text from before all parts, which is the only copy that the node keeps. That is not
+    /// so if it changes the lines of an earlier edit, or takes its place from them.
     fn is_independent(&self, edit: &FileEdit, edited: &[u8]) -> bool {
         let Ok(edited_alone) = edit.rewrite.rewrite(&self.before) else { return false };
-        if list_replaced_lines(&self.after, edited) != list_replaced_lines(&self.before, &edited_alone) {
-            return false;
+        if !edit.rewrite.present() {
+            return list_replaced_lines(&self.after, edited) == list_replaced_lines(&self.before, &edited_alone);
         }
 
-        let added = list_replaced_lines(edited, &self.after);
-        let added_alone = list_replaced_lines(&edited_alone, &self.before);
-        let lacks_only_header = edit.rewrite.adds_header() && !added.is_empty() && added_alone.ends_with(&added);
-        added == added_alone || lacks_only_header
+        let places = EditedLines::list(&*edit.rewrite, &self.before, &edited_alone);
+        EditedLines::revert(&places, &*edit.rewrite, edited).is_some_and(|reverted| reverted == self.after)
     }
 
     fn finish(self) -> SeriesStart<'a> {

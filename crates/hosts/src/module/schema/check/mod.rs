@@ -6,9 +6,11 @@ mod label;
 mod resource_entries;
 mod scalar;
 mod secret_value;
+mod untyped_value;
 
 pub use default::check_default;
 pub use secret_value::is_plain_mapping;
+pub use untyped_value::has_open_lookup;
 
 use super::{Schema, SchemaField, SchemaFields, SchemaType};
 use crate::module::is_stock_place;
@@ -18,6 +20,7 @@ use indexmap::IndexMap;
 use secret_value::{mark_intended_secret, mark_named_secrets};
 use suil_base::core::{Mask, Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
 use suil_base::data::{self, Ciphertext, ResolvedScalar, YamlScalar, YamlValue};
+use untyped_value::NumberForm;
 
 /// Deeper data is refused.
 const DEPTH: usize = 64;
@@ -145,7 +148,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
                 }
             },
             (_, None) => PlainValue::map().into(),
-            (None, Some(slice)) if slice.map().is_some() => self.raw(slice, true),
+            (None, Some(slice)) if slice.map().is_some() => self.raw(slice, true, NumberForm::Resolved),
             (None, Some(slice)) => self.report_not_a_mapping(slice),
         };
         if let Some(entry) = slice.and_then(YamlValue::map).and_then(|map| map.get("suil")) {
@@ -310,7 +313,7 @@ impl<'a, 'r> SchemaValidator<'a, 'r> {
             return None;
         }
         match &field.kind {
-            SchemaType::Any { secrets } => Some(self.raw(value, *secrets)),
+            SchemaType::Any { secrets } => Some(self.raw(value, *secrets, NumberForm::Resolved)),
             SchemaType::Variables => Some(self.check_variables(value)),
             SchemaType::Secret => self.secret(field, value),
             SchemaType::Text if is_secret => self.secret(field, value),

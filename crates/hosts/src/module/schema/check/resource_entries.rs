@@ -1,12 +1,12 @@
 //! Validates resources in the data, and the variables for their templates.
 
+use super::untyped_value::NumberForm;
 use super::{CheckedValue, ConfigPathStep, SchemaValidator};
 use crate::module::resource_advice::translate_ansible_word;
 use crate::module::resource_data::{VARS_KEY, list_attributes, split_key};
 use crate::module::schema::SchemaFields;
-use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, nearest::find_nearest};
-use suil_base::data::{ResolvedScalar, YamlEntry, YamlKind, YamlMap, YamlValue};
+use suil_base::data::{YamlEntry, YamlKind, YamlMap, YamlValue};
 
 impl SchemaValidator<'_, '_> {
     pub(super) fn check_resources(&mut self, kinds: &SchemaFields, entries: &YamlMap) -> CheckedValue {
@@ -63,9 +63,7 @@ impl SchemaValidator<'_, '_> {
     }
 
     pub(super) fn check_variables(&mut self, value: &YamlValue) -> CheckedValue {
-        let mut value = value.clone();
-        keep_written_numbers(&mut value);
-        self.raw(&value, true)
+        self.raw(value, true, NumberForm::AsWritten)
     }
 }
 
@@ -74,22 +72,4 @@ fn is_attribute_of(resource_key: &str, key: &str, entry: &YamlEntry) -> bool {
     let is_candidate = !key.contains(' ') && key != VARS_KEY && entry.value.get("name").is_none();
     let (kind, name) = split_key(resource_key);
     is_candidate && !name.is_empty() && list_attributes(kind).iter().any(|attribute| attribute.name == key)
-}
-
-fn keep_written_numbers(value: &mut YamlValue) {
-    match &mut value.kind {
-        YamlKind::Scalar(scalar) => {
-            let printed = match scalar.resolved {
-                ResolvedScalar::Int(number) => number.to_string(),
-                ResolvedScalar::Float(number) => format!("{number:?}"),
-                _ => return,
-            };
-            if printed != *scalar.text {
-                scalar.resolved = ResolvedScalar::Str;
-            }
-        }
-        YamlKind::List(items) => Arc::make_mut(items).iter_mut().for_each(keep_written_numbers),
-        YamlKind::Map(map) => Arc::make_mut(map).values_mut().for_each(|entry| keep_written_numbers(&mut entry.value)),
-        YamlKind::Secret(_) | YamlKind::Lookup(_) => {}
-    }
 }

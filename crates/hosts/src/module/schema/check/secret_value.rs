@@ -1,5 +1,6 @@
 //! Validates secrets, and values of any type.
 
+use super::untyped_value::{NumberForm, convert_public_value};
 use super::{CheckedValue, ConfigPathStep, DEPTH, SchemaValidator, add_rule_note};
 use crate::module::{
     module_config::RevealedSecret,
@@ -123,17 +124,17 @@ impl SchemaValidator<'_, '_> {
     }
 
     /// Accepts a value unchanged. A secret in it is an error, unless `secrets` is set.
-    pub fn raw(&mut self, value: &YamlValue, secrets: bool) -> CheckedValue {
+    pub fn raw(&mut self, value: &YamlValue, secrets: bool, numbers: NumberForm) -> CheckedValue {
         if self.path.len() >= DEPTH {
             let problem = self.problem("is nested too deep").at(value.place);
             self.problems.push(problem.expected(format!("expected at most {DEPTH} levels")));
             return PlainValue::Null.into();
         }
-        if is_public(value, DEPTH - self.path.len()) {
-            return value.to_plain_value(&mut |_, _| PlainValue::Null).into();
+        if let Some(public) = convert_public_value(value, DEPTH - self.path.len(), numbers) {
+            return public.into();
         }
         match &value.kind {
-            data::YamlKind::Scalar(scalar) => scalar.to_plain_value().into(),
+            data::YamlKind::Scalar(scalar) => numbers.convert(scalar).into(),
             data::YamlKind::Lookup(lookup) => PlainValue::Str(lookup.to_marker()).into(),
             data::YamlKind::Secret(cipher) if secrets => self.reveal(cipher, value.place),
             data::YamlKind::Secret(_) => {
@@ -145,8 +146,9 @@ impl SchemaValidator<'_, '_> {
             data::YamlKind::List(items) => {
                 let (mut plain, mut public) = (Vec::new(), Vec::new());
                 for (index, item) in items.iter().enumerate() {
-                    let both =
-                        self.with_step(ConfigPathStep::Item { index, name: None }, |check| check.raw(item, secrets));
+                    let both = self.with_step(ConfigPathStep::Item { index, name: None }, |check| {
+                        check.raw(item, secrets, numbers)
+                    });
                     plain.push(both.plain);
                     public.push(both.public);
                 }
@@ -155,8 +157,9 @@ impl SchemaValidator<'_, '_> {
             data::YamlKind::Map(map) => {
                 let mut both = CheckedValue { plain: PlainValue::map(), public: PlainValue::map() };
                 for (key, entry) in map.iter() {
-                    let found =
-                        self.with_step(ConfigPathStep::Key(key.to_string()), |check| check.raw(&entry.value, secrets));
+                    let found = self.with_step(ConfigPathStep::Key(key.to_string()), |check| {
+                        check.raw(&entry.value, secrets, numbers)
+                    });
                     both.plain.set(&**key, found.plain);
                     both.public.set(&**key, found.public);
                 }
