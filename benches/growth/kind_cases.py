@@ -202,7 +202,7 @@ KIND_CASES = [
     ),
     Case(
         "sysctl",
-        multiply("sysctl net.ipv4.conf.grown#.arp_ignore", lambda _: {"value": "1"}),
+        multiply("sysctl net.ipv4.neigh.grown#.gc_stale_time", lambda _: {"value": "61"}),
         "cat /etc/sysctl.d/*.conf | grep grown",
         before="make_interfaces",
     ),

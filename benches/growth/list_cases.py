@@ -311,7 +311,7 @@ LIST_CASES = [
     ),
     Case(
         "sysctl.parameters",
-        as_mapping("parameters", "net.ipv4.conf.grown#.arp_ignore", lambda _: "1"),
+        as_mapping("parameters", "net.ipv4.neigh.grown#.gc_stale_time", lambda _: "61"),
         "cat /etc/sysctl.d/*.conf | grep grown",
         before="make_interfaces",
     ),

@@ -56,7 +56,7 @@ def borrow_measured_node(folder: Path) -> Iterator[MeasuredNode]:
     with borrow_node(folder, syncs_disk=False) as node:
         # The cheaper the login, the less it hides of the growth.
         for_suil = replace(node, more_options=("KexAlgorithms=curve25519-sha256",))
-        sharing = ("ControlMaster=auto", "ControlPersist=yes", f"ControlPath={folder}/socket")
+        sharing = ("ControlMaster=auto", "ControlPersist=10m", f"ControlPath={folder}/socket")
         for_scripts = replace(node, more_options=for_suil.more_options + sharing)
 
         try:

@@ -3,60 +3,130 @@
 # The facts of sysctl keys, the host name, the time zone, kernel modules and the locale.
 
 # ID KEY PROC FILE: the current value in the kernel, the lines of FILE for KEY, and those of all files that are read at
-# boot (`later`) or by ufw. Some values must be read in one step, which a shell cannot do; one grep reads all values with
-# one line. `read_as`: see sysctl_find_boot_name. `module`, `module_saved`: see sysctl_find_module.
+# boot (`later`) or by ufw. `read_as`: see sysctl_find_boot_name. `module`, `module_saved`: see sysctl_find_module.
 # `bridge`: one of Docker or Podman.
 facts_sysctl() {
-    facts_at=0 facts_words='' facts_rest=''
-    for facts_word; do
-        facts_at=$((facts_at + 1))
-        if [ "$((facts_at % 4))" = 3 ] && [ -r "$facts_word" ]; then facts_words="$facts_words \"\${$facts_at}\""; fi
-    done
-    [ $# -lt 8 ] || [ -z "$facts_words" ] || eval "facts_rest=\$(grep -H '' --$facts_words 2>/dev/null)"
-    facts_rest=$facts_newline$facts_rest$facts_newline
-    facts_lines=$(sysctl_settings) sysctl_ufw='' sysctl_bridge=''
+    sysctl_grouped=$(sysctl_group_lines "$@" 2>/dev/null) || {
+        facts_none 'awk cannot read the files of sysctl' 3 "$@"
+        return
+    }
+
+    sysctl_ufw='' sysctl_bridge=''
     for facts_word in docker0 podman0 cni-podman0; do
         [ ! -e "${sysctl_root:-}/sys/class/net/$facts_word" ] || sysctl_bridge=$facts_word
     done
     [ ! -e "${sysctl_root:-}/etc/ufw/ufw.conf" ] || sysctl_ufw=$(sysctl_ufw_settings) || :
+
     while [ $# -ge 4 ]; do
         facts_id=$1 facts_name=$2 facts_proc=$3 facts_file=$4
         shift 4
-        facts_found='' facts_there=''
-        facts_ifs=$IFS
-        IFS=$facts_newline
-        set -f
-        for facts_line in $facts_lines; do
-            case $facts_line in *"${facts_name##*.}"*) facts_there="$facts_there$facts_line$facts_newline" ;; esac
-        done
-        set +f
-        IFS=$facts_ifs
-        if [ -e "$facts_file" ]; then
-            if [ ! -r "$facts_file" ]; then
-                fact_unknown "$facts_id" "cannot read $facts_file"
-                continue
-            fi
-            while IFS= read -r facts_line || [ -n "$facts_line" ]; do
-                case $facts_line in *"$facts_name"*) facts_found="$facts_found$facts_line$facts_newline" ;; esac
-            done <"$facts_file"
+        sysctl_read_group <&4
+        if [ -e "$facts_file" ] && [ ! -r "$facts_file" ]; then
+            fact_unknown "$facts_id" "cannot read $facts_file"
+            continue
         fi
+
         sysctl_find_boot_name "$facts_file"
         sysctl_find_module "$facts_name"
-        facts_line=${facts_rest#*"$facts_newline$facts_proc:"}
         if [ ! -e "$facts_proc" ]; then
             sysctl_answer state=absent
-        elif [ "$facts_line" != "$facts_rest" ] && [ "${facts_line#*"$facts_newline$facts_proc:"}" = "$facts_line" ]; then
-            sysctl_answer state=present "value=${facts_line%%"$facts_newline"*}"
+        elif [ -n "$sysctl_value_field" ]; then
+            sysctl_answer state=present "$sysctl_value_field"
         elif facts_value=$(cat "$facts_proc" 2>&1); then
             sysctl_answer state=present "value=$facts_value"
         else
             fact_unknown "$facts_id" "$facts_value"
         fi
+    done 4<<END
+$sysctl_grouped
+END
+}
+
+# sysctl_group_lines ID KEY PROC FILE…: prints a group of lines for each key: `value=…` if the kernel's value has one line, `own=…` for
+# each line of FILE, `later=…` for each line of sysctl_settings, and `end`. The shell would have to search all lines for each key.
+sysctl_group_lines() {
+    sysctl_at=0 sysctl_procs='' sysctl_requests=''
+    for sysctl_word; do
+        sysctl_at=$((sysctl_at + 1))
+        case $((sysctl_at % 4)) in
+            1) continue ;;
+            3) [ ! -r "$sysctl_word" ] || sysctl_procs="$sysctl_procs \"\${$sysctl_at}\"" ;;
+            # mawk ends if it is told to read a folder.
+            0) [ -f "$sysctl_word" ] || { sysctl_requests="$sysctl_requests /dev/null" && continue; } ;;
+        esac
+        sysctl_requests="$sysctl_requests \"\${$sysctl_at}\""
+    done
+
+    {
+        # Some values must be read in one step, which a shell cannot do.
+        eval "grep -H '' -- /dev/null$sysctl_procs" || :
+        echo
+        sysctl_settings || :
+    } | eval "sysctl_match_lines$sysctl_requests"
+}
+
+# sysctl_match_lines KEY PROC FILE…: stdin has lines `PROC:VALUE`, an empty line, and the lines of sysctl_settings.
+sysctl_match_lines() {
+    awk '
+        # All spellings of a key have the same result. suil decides whether a line really sets the key.
+        function name_in(text) {
+            sub(/=.*/, "", text)
+            gsub("/", ".", text)
+            gsub(/[^A-Za-z0-9_.]/, "", text)
+            return text
+        }
+        function read_own_file(file, line) {
+            while ((getline line <file) > 0) own[file, name_in(line), ++own_count[file, name_in(line)]] = line
+            close(file)
+            is_read[file] = 1
+        }
+        BEGIN {
+            words = ARGC
+            ARGC = 1
+            for (at = 2; at < words; at += 3) value_count[ARGV[at]] = 0
+        }
+        $0 == "" { has_all_values = 1; next }
+        !has_all_values {
+            # The path may have colons, too.
+            count = split($0, parts, ":")
+            proc = parts[1]
+            for (at = 2; at < count && !(proc in value_count); at++) proc = proc ":" parts[at]
+            value_count[proc]++
+            value[proc] = substr($0, length(proc) + 2)
+            next
+        }
+        {
+            text = $0
+            sub(/^[^:]*:[^:]*:/, "", text)
+            later[name_in(text)] = later[name_in(text)] "later=" $0 "\n"
+        }
+        END {
+            for (at = 1; at < words; at += 3) {
+                key = ARGV[at]; proc = ARGV[at + 1]; file = ARGV[at + 2]; name = name_in(key)
+                if (value_count[proc] == 1) print "value=" value[proc]
+
+                if (!(file in is_read)) read_own_file(file)
+                for (n = 1; n <= own_count[file, name]; n++) if (index(own[file, name, n], key)) print "own=" own[file, name, n]
+                print later[name] "end"
+            }
+        }' "$@"
+}
+
+# sysctl_read_group: reads the next group of sysctl_group_lines from stdin.
+sysctl_read_group() {
+    sysctl_value_field='' sysctl_own_lines='' sysctl_later_lines=''
+    while IFS= read -r sysctl_line; do
+        case $sysctl_line in
+            value=*) sysctl_value_field=$sysctl_line ;;
+            own=*) sysctl_own_lines=$sysctl_own_lines${sysctl_line#own=}$facts_newline ;;
+            later=*) sysctl_later_lines=$sysctl_later_lines${sysctl_line#later=}$facts_newline ;;
+            end) return 0 ;;
+        esac
     done
 }
 
 sysctl_answer() {
-    fact "$facts_id" "$@" "lines=$facts_found" "later=$facts_there" "read_as=$sysctl_name" "module=$sysctl_module" \
+    fact "$facts_id" "$@" "lines=$sysctl_own_lines" "later=$sysctl_later_lines" "read_as=$sysctl_name" "module=$sysctl_module" \
         "module_saved=$sysctl_saved" "ufw=$sysctl_ufw" "bridge=$sysctl_bridge"
 }
 

@@ -121,13 +121,34 @@ fn the_files_of_sysctl_are_those_that_a_boot_reads() {
     write(root.path(), "etc/sysctl.d/98-hidden.conf", "fs.of_x = 4\n");
     write(root.path(), "etc/sysctl.d/README", "fs.of_x = 5\n");
     std::os::unix::fs::symlink("/dev/null", root.path().join("etc/sysctl.d/97-off.conf")).expect("a link");
-    // The collector searches whole lines for the last word of a key. No random name of a folder has an underscore.
     let request = FactRequest::new("sysctl", ["fs.of_x", "/proc/sys/kernel/ostype", "/nonexistent"]);
     let at = root.path().display().to_string();
     under_every_shell(&format!("sysctl_root='{at}'"), std::slice::from_ref(&request), |shell, facts| {
         let later = text(facts, &request, "later").replace(&at, "");
         let wanted = "/etc/sysctl.d/98-hidden.conf:1:fs.of_x = 4\n/usr/lib/sysctl.d/99-protect.conf:2:fs.of_x = 1\n";
         assert_eq!(later, wanted, "{shell}");
+    });
+}
+
+/// Keys of network interfaces differ only in the middle. If each got the lines of all others, the answer would grow with the square.
+#[test]
+fn a_key_of_sysctl_gets_only_its_own_lines_in_every_spelling() {
+    let root = tempfile::tempdir().expect("a folder");
+    let at = root.path().display().to_string();
+    let lines = "net.a.x = 1\nnet.b/1.x = 2\n - net/a/x\t=3\nnet/b.1/x=4\nnet.a.x_y = 5\nnet.a.x=6";
+    write(root.path(), "etc/sysctl.d/own.conf", lines);
+    write(root.path(), "proc/a:0", "7:8\n");
+
+    let (file, value) = (format!("{at}/etc/sysctl.d/own.conf"), format!("{at}/proc/a:0"));
+    let requests = [["net.a.x", &value, &file], ["net.c.x", "/nonexistent", &at], ["net.b/1.x", "/nonexistent", &file]]
+        .map(|words| FactRequest::new("sysctl", words));
+
+    under_every_shell(&format!("sysctl_root='{at}'"), &requests, |shell, facts| {
+        let found = |field: &str| requests.each_ref().map(|request| text(facts, request, field).replace(&file, ""));
+        let later = [":1:net.a.x = 1\n:3: - net/a/x\t=3\n:6:net.a.x=6\n", "", ":2:net.b/1.x = 2\n:4:net/b.1/x=4\n"];
+        assert_eq!(found("later"), later, "{shell}");
+        assert_eq!(found("lines"), ["net.a.x = 1\nnet.a.x=6\n", "", "net.b/1.x = 2\n"], "{shell}");
+        assert_eq!(found("value"), ["7:8", "", ""], "{shell}");
     });
 }
 
