@@ -25,10 +25,10 @@ ARCHIVE_DIGEST = "4a5b185ab1e29991c1e2008df50fe4b735fbbf233e2e193428bfc9b3b7b535
 MAKE_GIT_REPOSITORY = """install_packages git
 git init -q repo && git -C repo -c user.name=a -c user.email=a@example.com commit -qm one --allow-empty
 git -C repo tag v1"""
-# The name of a release is the beginning of its digest.
+# A release of one program has the beginning of its digest as its name, and the program is named after the folder.
 MAKE_RELEASES = """for folder in $(each grown#); do
     mkdir -p $folder/2c8b08da5ce6 $folder/27dd8ed44a83 && ln -s 27dd8ed44a83 $folder/current
-    echo one >$folder/2c8b08da5ce6/app && echo two >$folder/27dd8ed44a83/app
+    echo one >$folder/2c8b08da5ce6/$folder && echo two >$folder/27dd8ed44a83/$folder
 done"""
 DATA_STAYS = stays_always("it may hold data")
 

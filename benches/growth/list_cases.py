@@ -211,7 +211,7 @@ LIST_CASES = [
         as_list("remove", lambda n: f"grown{n}"),
         'each grown# | grep -vxF "$(list_packages)"',
         before="make_packages && dpkg -i grown*.deb",
-        stays=stays_always("a removed package does not return"),
+        stays={"prune": "a prune brings nothing back"},
     ),
     Case(
         "packages.versions",
