@@ -10,9 +10,8 @@ EXCLUSIONS = {
     OWN_KERNEL: "containers docker storage.exports storage.filesystems storage.volumes",
     "it chooses from a fixed set of names": """
         hardening.filesystems hardening.skip mariadb.settings mariadb.users[].server_rights metrics.arguments
-        metrics.collectors
-        metrics.without nginx.settings nginx.sites[].skip_checks php.extensions php.pools[].settings php.settings
-        postgresql.databases[].extensions postgresql.users[].options ssh.options valkey.settings""",
+        metrics.collectors metrics.without nginx.settings nginx.sites[].skip_checks php.extensions php.pools[].settings
+        php.settings postgresql.databases[].extensions postgresql.users[].options ssh.options valkey.settings""",
     "it has a few addresses or ports of one service": """
         apps.items[].ports network.search nginx.sites[].upstream postgresql.listen ssh.port time.servers
         valkey.listen""",
