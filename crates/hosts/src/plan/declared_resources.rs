@@ -11,6 +11,8 @@ use std::sync::Arc;
 #[derive(Clone, Default)]
 pub struct DeclaredResources {
     pub(super) resources: BTreeSet<ResourceId>,
+    /// Those of the `resources` that own no path, such as databases.
+    pub(super) without_path: Vec<Arc<dyn Resource>>,
     /// Their entries in the node's list.
     ids: BTreeSet<ResourceId>,
     /// Their paths and units, whatever their kinds.
@@ -35,6 +37,7 @@ impl DeclaredResources {
             let is_job = |unit: &String| id.has_removal_turn(RemovalTurn::Timers) && unit.ends_with(".service");
             declared.controlled_units.extend(footprint.units.iter().filter(|unit| !is_job(unit)).cloned());
             declared.resources.insert(id);
+            declared.without_path.extend(resource.claim().is_none().then(|| resource.clone()));
             declared.ids.extend(managed_id.is_some().then(|| to_normal_entry(&**resource)));
             declared.ids.extend(managed_id.into_iter().chain(resource.as_scoped().and_then(ScopeRules::scope_entry)));
             declared.paths.extend(footprint.paths);

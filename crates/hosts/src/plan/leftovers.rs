@@ -455,6 +455,10 @@ fn request_other_content(folder: &str, removed: &[String]) -> FactRequest {
 fn is_refused(removal: &dyn Resource, facts: &Facts, declared: &DeclaredResources) -> bool {
     let mut effects = PlannedEffects::default();
     effects.changed.clone_from(&declared.resources);
+    if removal.claim().is_none() {
+        effects.settled.clone_from(&declared.without_path);
+    }
+
     removal.requests().iter().all(|request| facts.known_fields(request).is_ok())
         && removal.compare(facts, &effects, false).is_err()
 }

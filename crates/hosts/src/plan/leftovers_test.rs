@@ -151,6 +151,7 @@ fn the_owner_of_a_database_that_stays_is_not_removed() {
         leftovers.report(&facts).first().expect("a line").kept.clone()
     };
     assert_eq!(kept(&[]).as_deref(), Some("a database needs it, so it keeps its login"));
+    assert!(kept(&[resource("database", "orders", "{server: postgresql, extensions: [pg_trgm]}")]).is_some());
     // The run gives it to another user first.
     assert_eq!(kept(&[resource("database", "orders", "{server: postgresql, owner: other}")]), None);
 }
