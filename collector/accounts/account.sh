@@ -1,11 +1,6 @@
 # shellcheck shell=sh
 # Changes users and groups.
 
-# checked_awk ARG…: fails if the output cannot be written. The awk of BusyBox would succeed, and leave half a file on a full disk.
-checked_awk() (
-    checked_text=$(awk "$@" && echo .) && printf %s "${checked_text%.}"
-)
-
 # Sets field NUMBER in the line of NAME in a colon-separated file, if there is no tool for it (busybox).
 colon_set() {
     # Only the environment passes backslashes unchanged.

@@ -79,6 +79,11 @@ passwd_of() {
     return 2
 }
 
+# checked_awk ARG…: fails if the output cannot be written. The awk of BusyBox would succeed, and leave half a file on a full disk.
+checked_awk() (
+    checked_text=$(awk "$@" && echo .) && printf %s "${checked_text%.}"
+)
+
 # home_of USER: sets home, uid and gid; the status is that of passwd_of.
 home_of() {
     home_line=$(passwd_of "$1") || return $?

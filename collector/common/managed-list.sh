@@ -117,7 +117,9 @@ managed_store() {
 managed_merge() {
     managed_old=$managed_file
     [ -f "$managed_old" ] || managed_old=/dev/null
-    printf %s "$managed_new" | managed_node=$managed_node awk '
+    export managed_node
+    # shellcheck disable=SC2016 # for awk
+    printf %s "$managed_new" | checked_awk '
 # With a pattern that ends in `*$`, mawk takes 200 times as long.
 function key_of(line, fields, count) {
     count = split(line, fields, "\t")
