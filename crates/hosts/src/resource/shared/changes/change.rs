@@ -28,7 +28,8 @@ pub struct ResourceChange {
     /// Shell code that runs before the action. For example, it lets an edit be made again if a new package has just brought
     /// the file. Saved plans do not cover it.
     pub preparation: String,
-    /// A line of the plan about what is only decided when the operation runs, such as `validate`, or about a consequence.
+    /// One note for the plan. Most name a test that is only made when the operation runs, such as `validate`; others give
+    /// advice. The field has the name of its key in JSON results.
     pub judged_then: Option<ChangeNote>,
     /// More lines of the plan, each with a label. Saved plans do not cover them.
     pub remarks: Vec<(&'static str, String)>,
