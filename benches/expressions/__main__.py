@@ -95,7 +95,8 @@ def main() -> None:
         for folder, is_computed in zip(folders, [True, False], strict=True):
             write_workspace(folder, args.nodes, is_computed)
 
-        configs = [json.loads(run_suil(args.suil, folder, "config", "--node", "*", "--output", "json")) for folder in folders]
+        command = ["config", "--node", "*", "--output", "json"]
+        configs = [json.loads(run_suil(args.suil, folder, *command)) for folder in folders]
         if configs[0] != configs[1]:
             sys.exit("the two workspaces have different values")
 
