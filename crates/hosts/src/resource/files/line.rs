@@ -9,7 +9,7 @@ use super::line_search::{
     LinePattern, LineRange, find_equal_lines, find_line_end, find_lines_by_pattern, replace_lines,
 };
 use crate::resource::shared::*;
-use suil_base::core::shell;
+use suil_base::core::{OrderBy, shell};
 
 pub const KIND: ResourceKind =
     declare_edit_kind("line", "Manages one line, and leaves the rest of the file alone.", LineAttributes::TABLE, build);
@@ -68,7 +68,7 @@ impl LineAttributes {
         if self.pattern.is_none() || self.present() || !self.line().is_empty() {
             lines.extend(find_equal_lines(content, self.line().as_bytes()));
         }
-        lines.sort_by_key(|line| line.start);
+        lines.order_by_key(|line| line.start);
         lines.dedup();
         lines
     }

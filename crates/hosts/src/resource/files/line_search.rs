@@ -5,6 +5,7 @@ use super::file_edit::{join_lines, trim_line_end};
 use memchr::memmem::Finder;
 use regex::bytes::Regex;
 use std::ops::Range;
+use suil_base::core::OrderBy;
 
 /// The bytes of whole lines in a text, with their line ends.
 pub type LineRange = Range<usize>;
@@ -109,7 +110,7 @@ impl LinePattern {
 /// follows.
 pub fn replace_lines<'a>(content: &'a [u8], replacements: impl IntoIterator<Item = (LineRange, &'a [u8])>) -> Vec<u8> {
     let mut replacements = Vec::from_iter(replacements);
-    replacements.sort_by_key(|(lines, _)| lines.start);
+    replacements.order_by_key(|(lines, _)| lines.start);
 
     let (mut pieces, mut position) = (Vec::new(), 0);
     for (lines, new_lines) in replacements {
