@@ -162,7 +162,7 @@ mod tests {
     use super::*;
     use crate::resource::files::file_edit::split_lines;
 
-    fn select<'a>(content: &'a [u8], lines: impl IntoIterator<Item = LineRange>) -> Vec<&'a [u8]> {
+    fn select(content: &[u8], lines: impl IntoIterator<Item = LineRange>) -> Vec<&[u8]> {
         lines.into_iter().map(|line| &content[line]).collect()
     }
 
