@@ -94,8 +94,8 @@ def render_unit(template, item, **values):
         **values
     )
 
-# The sandbox closes a home below /home. Programs then misbehave: PostgreSQL's library connects without TLS. Only the node
-# knows the home of an existing user.
+# The sandbox closes a home below /home. Programs then misbehave: PostgreSQL's library connects without TLS.
+# Only the node knows the home of an existing user.
 def choose_home(item):
     if not item.user or "HOME" in list(item.environment):
         return ""
