@@ -1,5 +1,5 @@
 //! `database_user`: a role of PostgreSQL that may log in, its options and its password. Users of MariaDB are in
-//! [`super::mariadb_user`].
+//! `mariadb_user.rs`.
 
 use super::database::find_changed_database;
 use super::database_server::{DatabaseServer, check_sql_name, fill_query, quote_names};

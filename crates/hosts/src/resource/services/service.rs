@@ -472,7 +472,7 @@ impl ServiceResource {
         }
     }
 
-    /// The declared states, except that a bare service is not enabled if its unit will have no [Install] section.
+    /// The declared states, except that a bare service is not enabled if its unit will have no `[Install]` section.
     fn choose_states(&self, found: &UnitState, effects: &PlannedEffects) -> ServiceStates {
         if !self.is_bare {
             return self.states();
