@@ -60,6 +60,31 @@ suil_service_told() {
 	if [ "$2" = reload ]; then suil_told=reloaded; else suil_restarts=0; fi
 }
 
+# suil_skip_needless_watch [UNCONFIGURED]: after suil_service_told. A pause proves nothing more about a timer, or about a oneshot
+# unit, whose start waits for its end. With UNCONFIGURED, the data says nothing about the settings of the service.
+suil_skip_needless_watch() {
+	# The state may describe an earlier unit file. The units that restart along with this one may be daemons.
+	[ "$suil_watched" = "$suil_watch_time" ] && service_has LoadState=loaded NeedDaemonReload=no ConsistsOf= BoundBy= || return 0
+
+	if [ "${service_unit##*.}" = timer ] || service_has Type=oneshot || { [ $# != 0 ] && suil_is_as_packaged; }; then suil_watched=0; fi
+}
+
+# suil_is_as_packaged: true if the unit has not failed, and it and the configuration files of its package are the package's own.
+suil_is_as_packaged() {
+	service_has Result=success DropInPaths= || return 1
+	service_get FragmentPath
+	case $service_value in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+
+	if need dpkg-query; then
+		suil_package=$(dpkg-query -S -- "*${service_value#/usr}" 2>/dev/null) || return 1
+		# shellcheck disable=SC2016 # dpkg-query replaces it
+		suil_words=$(dpkg-query -W -f '${Conffiles}\n' -- "${suil_package%%: *}" | awk 'NF == 2 { print $2 "  " $1 }')
+		[ -z "$suil_words" ] || printf '%s\n' "$suil_words" | md5sum -c --status
+	else
+		rpm -V --configfiles -f -- "$service_value"
+	fi >/dev/null 2>&1
+}
+
 # suil_see_last_life: a service that ended by itself is watched for longer than its last run took, up to 30 seconds.
 suil_see_last_life() {
 	service_has SubState=auto-restart || ! service_has Result=success || return 0

@@ -79,11 +79,35 @@ apt_exchange() {
     with_words "$package_purged" package_transaction apt purge "$package_allow"
 }
 
-# The line of an upgrade has the old version in brackets after the name.
 apt_preview() {
+    apt_resolve "$@" | awk '!/^ / { is_new = /^The following NEW / } is_new && /^ / { for (n = 1; n <= NF; n++) print $n }'
+}
+
+# apt_resolve SPEC…: prints what an installation would do. It takes no lock, and half the time of a simulation, which also puts
+# the steps in order.
+apt_resolve() {
     set -- -- "$@"
     ! package_allows no-recommends || set -- --no-install-recommends "$@"
-    apt_get -s -o Dir::Log::Planner= install "$@" | sed -n 's/^Inst \([^ ]*\) (.*/\1/p'
+    apt_get --print-uris -o APT::Output-Version=0 -o APT::Get::Show-Versions=false install "$@"
+}
+
+apt_list_unknown() {
+    apt-cache policy | grep -q ' Packages$' || return 0
+    apt_said=$(apt_resolve "$@" 2>&1) || :
+    for apt_spec; do
+        case $apt_said$lib_newline in
+            *"E: Unable to locate package ${apt_spec%%=*}$lib_newline"* | *"E: Package '${apt_spec%%=*}' has no installation candidate"* | \
+                *"E: Version '${apt_spec#*=}' for '${apt_spec%%=*}' was not found"*) printf '%s\n' "$apt_spec" ;;
+        esac
+    done
+}
+
+# Neither waits for the lock nor fetches lists, which could change the plan. The installation downloads whatever is missing.
+apt_download() {
+    LOCK_WAIT=0
+    set -- -- "$@"
+    ! package_allows no-recommends || set -- --no-install-recommends "$@"
+    apt_get --download-only install "$@"
 }
 
 # apt_answer FILE…: gives debconf the answers for the next installation. Its messages could quote a password.

@@ -25,6 +25,19 @@ dnf_preview() {
     rm -f -- "$dnf_logs"/* && rmdir -- "$dnf_logs"
 }
 
+dnf_list_unknown() {
+    for dnf_spec; do
+        dnf_offers=$(dnf_query --whatprovides "${dnf_spec%%=*}" && dnf_query "${dnf_spec%%=*}") || return 0
+        [ -n "$dnf_offers" ] || printf '%s\n' "${dnf_spec%%=*}"
+    done
+}
+
+dnf_download() {
+    case "$* " in *'- '*) return 0 ;; esac
+    with_words "$(dnf_options "$@") -- $(dnf_specs "$@")" \
+        "$(dnf_tool)" -q -y --setopt=exit_on_lock=True --setopt=metadata_expire=never install --setopt=keepcache=1 --downloadonly
+}
+
 # dnf_query ARG…: asks the lists that the node has. It fetches nothing, and leaves no log.
 dnf_query() {
     dnf_logs=$(mktemp -d) || return 1

@@ -118,24 +118,22 @@ package_preview() {
 # package_list_unknown TOOL NAME[=VERSION]…: prints the packages that the node's lists do not offer. It fetches nothing, and
 # prints nothing if the node has no lists yet.
 package_list_unknown() {
-    package_tool=$1
+    package_tool=$1 package_allow=-
     shift
-    for package_name; do
-        case $package_tool in
-            apt)
-                apt-cache policy | grep -q ' Packages$' || return 0
-                apt_get -s -o Dir::Log::Planner= install -- "$package_name" 2>&1 |
-                    grep -qE '^E: (Unable to locate package|Version .* was not found|.* has no installation candidate)' || continue
-                ;;
-            dnf)
-                package_name=${package_name%%=*}
-                package_offers=$(dnf_query --whatprovides "$package_name" && dnf_query "$package_name") || return 0
-                [ -z "$package_offers" ] || continue
-                ;;
-            *) return 0 ;;
-        esac
-        printf '%s\n' "$package_name"
-    done
+    case $package_tool in
+        apt) apt_list_unknown "$@" ;;
+        dnf) dnf_list_unknown "$@" ;;
+    esac
+}
+
+# package_download TOOL ALLOW SPEC…: puts the packages of package_preview into the cache of the tool, if it has one.
+package_download() {
+    package_tool=$1 package_allow=$2
+    shift 2
+    case $package_tool in
+        apt) apt_download "$@" ;;
+        dnf) dnf_download "$@" ;;
+    esac >/dev/null 2>&1
 }
 
 # with_words LIST COMMAND…: runs COMMAND with the words of LIST, too. A word with a star, such as a version, is not a

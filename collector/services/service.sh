@@ -33,6 +33,8 @@ service_change() {
                 service_known=''
                 continue
                 ;;
+            # systemctl would run the init script's tools and read all units again, although nothing changes.
+            enable) ! service_is_enabled_by_package || continue ;;
             start-anew)
                 service_verb=start
                 service_know "$service_unit"
@@ -190,6 +192,16 @@ service_is_active() {
 service_starts_first() {
     case $1 in start*) ;; *) return 1 ;; esac
     ! service_has Type=oneshot && service_has LoadState=loaded NeedDaemonReload=no UnitFileState=disabled
+}
+
+service_is_enabled_by_package() {
+    [ "$service_known" = "$service_unit" ] && service_has UnitFileState=enabled NeedDaemonReload=no || return 1
+    service_get FragmentPath
+    case $service_value in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+
+    # A drop-in may name further targets.
+    service_get DropInPaths
+    [ -z "$service_value" ] || ! with_words "$service_value" grep -qs '^ *\[Install]'
 }
 
 # `systemctl enable` reports success even for a unit that cannot be enabled, so the result is checked.

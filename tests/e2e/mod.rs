@@ -63,6 +63,7 @@ mod postgresql_replicas;
 mod private_secrets;
 mod private_text;
 mod pruned_packages;
+mod quick_first_runs;
 mod random_undos;
 mod random_verdicts;
 mod real_programs;

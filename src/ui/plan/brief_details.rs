@@ -26,8 +26,11 @@ pub fn name_kind(kind: &str) -> &str {
 }
 
 /// No module declares what a prune removes.
-pub fn name_module(operation: &Operation) -> &str {
-    if operation.module == PRUNE_MODULE { "cleanup" } else { &operation.module }
+pub fn name_module(operation: &Operation) -> String {
+    if operation.module == PRUNE_MODULE {
+        return "cleanup".to_owned();
+    }
+    Vec::from_iter(operation.list_modules().map(String::as_str)).join(", ")
 }
 
 /// The labelled lines below an operation.

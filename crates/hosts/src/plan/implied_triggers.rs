@@ -239,7 +239,8 @@ impl<'a> TriggerSearch<'a> {
     }
 }
 
-fn has_similar_name(path: &str, unit: &str) -> bool {
+/// True for a path such as `/etc/redis/redis.conf` and the unit `redis-server.service`.
+pub fn has_similar_name(path: &str, unit: &str) -> bool {
     let word = unit.split(|c: char| !c.is_ascii_alphabetic()).next().unwrap_or(unit);
     let path = path.replace("/etc/default/", "/etc/").replace("/etc/sysconfig/", "/etc/");
     find_top_entry(&path).is_some_and(|entry| entry.starts_with(&format!("/etc/{word}")))

@@ -163,6 +163,8 @@ pub struct Operation {
     /// Counts from 1 within the node.
     pub id: usize,
     pub module: String,
+    /// The later modules whose packages it installs too.
+    pub further_modules: Vec<String>,
     /// Its resources, or `deploy MODULE` for an operation that a module's `deploy()` queued. Several if one transaction
     /// handles them.
     pub resources: Vec<ResourceId>,
@@ -221,6 +223,10 @@ impl Plan {
 }
 
 impl Operation {
+    pub fn list_modules(&self) -> impl Iterator<Item = &String> {
+        std::iter::once(&self.module).chain(&self.further_modules)
+    }
+
     /// The state after it has failed. A step without a kind may have done anything.
     pub fn failure(&self) -> FailedChange {
         self.resources.first().and_then(ResourceId::rules).map_or(FailedChange::Partial, |kind| kind.failure)
@@ -368,6 +374,6 @@ impl NodePlan {
 
     /// The modules that have operations.
     pub fn modules(&self) -> BTreeSet<String> {
-        self.operations.iter().map(|operation| operation.module.clone()).collect()
+        self.operations.iter().flat_map(Operation::list_modules).cloned().collect()
     }
 }

@@ -1,6 +1,7 @@
 //! Puts the operations of one node in order.
 
 mod late_disruptions;
+mod shared_installations;
 mod triggered_steps;
 
 use super::implied_order::{move_used_resources_first, wait_for_packages};
@@ -26,6 +27,7 @@ type OperationPosition = (usize, usize, usize);
 struct OperationDraft {
     turn: OperationPosition,
     module: usize,
+    further_modules: Vec<usize>,
     ids: Vec<ResourceId>,
     created: Vec<ResourceId>,
     subjects: Vec<String>,
@@ -74,6 +76,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
             steps.push(OperationDraft {
                 turn: (m, last, n),
                 module: m,
+                further_modules: Vec::new(),
                 ids: vec![identify_queued(change, &want.module)],
                 created: Vec::new(),
                 subjects: vec![identify_queued(change, &want.module).to_string()],
@@ -100,6 +103,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     steps.order_by_key(|step| step.turn);
     late_disruptions::move_behind_preparations(&mut steps, inputs);
     steps.order_by_key(|step| !step.change.traits.goes_first);
+    let steps = shared_installations::join_installations(steps, inputs);
 
     let mut plan = NodePlan { node: name.to_owned(), needs_cycle: cycle, ..NodePlan::default() };
     problem::sort(&mut problems);
@@ -146,6 +150,7 @@ fn build_first_step(
         subjects: changed.map(|resource| name_subject(&**resource)).collect(),
         turn: (module, planned.turn, made),
         module,
+        further_modules: Vec::new(),
         ids: planned.resources.iter().filter_map(|i| resources.get(*i)).map(|r| r.id()).collect(),
         created: planned.created,
         change: planned.change,
@@ -193,6 +198,7 @@ fn build_operation(id: usize, mut step: OperationDraft, inputs: &[ModuleInput]) 
     Operation {
         id,
         module,
+        further_modules: step.further_modules.iter().filter_map(|at| Some(inputs.get(*at)?.module.clone())).collect(),
         builds_on: None,
         is_of_tree: false,
         resources: step.ids,

@@ -324,6 +324,7 @@ fn build_reaction_step(
     Some(OperationDraft {
         turn: (turn.0, turn.1, AFTER),
         module,
+        further_modules: Vec::new(),
         ids: vec![reaction.id.clone()],
         created: Vec::new(),
         subjects: Vec::new(),

@@ -72,6 +72,7 @@ impl HostRunner {
                 record,
                 witnesses,
                 last_change: None,
+                has_begun_downloads: false,
             };
             active.run().await;
         }
@@ -140,6 +141,7 @@ struct ActiveRollout<'a> {
     witnesses: Option<Arc<RunWitnesses>>,
     /// When the last batch with work began its operations.
     last_change: Option<Instant>,
+    has_begun_downloads: bool,
 }
 
 impl ActiveRollout<'_> {
@@ -329,6 +331,10 @@ impl ActiveRollout<'_> {
 
         let working: Vec<&str> =
             turns.iter().filter(|(_, plan)| plan.has_work()).map(|(_, plan)| plan.node.as_str()).collect();
+        if !working.is_empty() && !std::mem::replace(&mut self.has_begun_downloads, true) {
+            self.begin_downloads();
+        }
+
         let witnesses = self.witnesses.as_ref().filter(|_| !working.is_empty());
         if let Some(witnesses) = witnesses {
             witnesses.begin_batch(&working, &turns.iter().flat_map(|(_, plan)| plan.list_witnesses()).collect()).await;
@@ -340,6 +346,18 @@ impl ActiveRollout<'_> {
             witnesses.end_batch().await;
         }
         self.runner.observer.event(&HostRunEvent::Batch { batch, of, nodes: &names, begins: false });
+    }
+
+    /// The nodes of the later batches download their packages meanwhile. Later environments are not touched before their turn.
+    fn begin_downloads(&mut self) {
+        if self.runner.options.mode != RunMode::Apply {
+            return;
+        }
+        for node in self.batches.iter().flat_map(Batch::nodes) {
+            if let Some((waiting, plan)) = self.progress.waiting.get_mut(node) {
+                waiting.begin_download(self.runner, plan);
+            }
+        }
     }
 
     async fn finish_witnesses(&mut self) {

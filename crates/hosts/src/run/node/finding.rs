@@ -49,7 +49,7 @@ pub(crate) struct AccessLoss {
     /// The message of ssh or of the node.
     pub evidence: String,
     pub place: Option<Place>,
-    /// The operations that were watched at the same time, and may be the cause instead.
+    /// The operations that had the same test of the login, and may be the cause instead.
     pub other_suspects: Vec<usize>,
 }
 

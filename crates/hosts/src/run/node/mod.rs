@@ -62,6 +62,8 @@ pub(crate) struct NodeRun<'a> {
     was_rechecked: bool,
     /// The ids of the operations whose work was done on the node after the plan was made.
     finished_meanwhile: BTreeSet<usize>,
+    /// The ids of the guarded operations since the last test of the login.
+    untested: Vec<usize>,
     /// The shared steps that this node has performed first. Other nodes wait for its checks.
     kept_turns: Vec<perform::step_queue::StepTurn>,
 }
@@ -162,6 +164,7 @@ impl<'a> NodeRun<'a> {
             memory: None,
             was_rechecked: false,
             finished_meanwhile: BTreeSet::new(),
+            untested: Vec::new(),
             kept_turns: Vec::new(),
         }
     }

@@ -6,10 +6,15 @@ use crate::node::ParkedSession;
 use crate::plan::{NodePlan, crashing_units};
 use crate::run::history::memory_writer::MemoryWriter;
 use crate::run::node::{apply_node, needs_upkeep};
+use crate::run::read::further_packages::build_download_script;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::{remote_revisions, saved_nodes};
-use crate::run::{HostRunner, NodeOutcome, RunMode, layer_runner};
-use suil_base::core::Problems;
+use crate::run::{HostRunEvent, HostRunner, NodeOutcome, RunMode, layer_runner};
+use std::time::Duration;
+use suil_base::core::{Problem, Problems};
+use tokio::task::JoinHandle;
+
+const DOWNLOADING: &str = "downloading packages";
 
 pub struct WaitingNode {
     pub summary: Box<NodeSummary>,
@@ -20,6 +25,8 @@ type ParkedNode = PlannedNode<ParkedSession>;
 
 enum WaitingState {
     Parked(Box<ParkedNode>),
+    /// The node downloads its packages, and is parked again afterwards.
+    Downloading(JoinHandle<ParkedNode>),
     /// The run needs nothing more of the node.
     Finished(NodeOutcome),
 }
@@ -60,7 +67,25 @@ impl WaitingNode {
         self.find_data()?;
         match std::mem::replace(&mut self.state, WaitingState::Finished(NodeOutcome::unapplied(plan))) {
             WaitingState::Parked(parked) => Some(resume_node(runner, *parked).await),
-            WaitingState::Finished(_) => None,
+            WaitingState::Downloading(_) | WaitingState::Finished(_) => None,
+        }
+    }
+
+    /// Lets the node download the packages of its plan until its turn. That is not worth a login, so a closed node stays closed.
+    pub(crate) fn begin_download(&mut self, runner: &HostRunner, plan: &NodePlan) {
+        let is_open =
+            matches!(&self.state, WaitingState::Parked(parked) if matches!(parked.session, ParkedSession::Open(..)));
+        if !is_open || plan.hold.is_some() {
+            return;
+        }
+
+        let script = build_download_script(plan);
+        if !script.is_empty()
+            && let WaitingState::Parked(parked) =
+                std::mem::replace(&mut self.state, WaitingState::Finished(NodeOutcome::unapplied(plan)))
+        {
+            let download = download_packages(*parked, script, runner.options.operation_limit);
+            self.state = WaitingState::Downloading(tokio::spawn(download));
         }
     }
 
@@ -69,6 +94,10 @@ impl WaitingNode {
         let parked = match self.state {
             WaitingState::Finished(outcome) => return outcome,
             WaitingState::Parked(parked) => *parked,
+            WaitingState::Downloading(download) => match await_download(runner, plan, download).await {
+                Ok(parked) => parked,
+                Err(problem) => return NodeOutcome::NotReached { problems: vec![problem] },
+            },
         };
 
         let is_closed = matches!(parked.session, ParkedSession::Closed(_));
@@ -85,8 +114,46 @@ impl WaitingNode {
 
     /// Ends the session, if it is open.
     pub(crate) async fn close(self) {
-        if let WaitingState::Parked(parked) = self.state {
-            parked.session.close().await;
+        match self.state {
+            WaitingState::Parked(parked) => parked.session.close().await,
+            WaitingState::Downloading(download) => {
+                download.abort();
+                if let Ok(parked) = download.await {
+                    parked.session.close().await;
+                }
+            }
+            WaitingState::Finished(_) => {}
+        }
+    }
+}
+
+/// The installation reports whatever prevents a download. A session that has failed is replaced at the node's turn.
+async fn download_packages(parked: ParkedNode, script: String, limit: Duration) -> ParkedNode {
+    let (planned, mut parked_session) = parked.replace_session(());
+    if let ParkedSession::Open(mut session, place) = parked_session {
+        parked_session = match session.run(DOWNLOADING, &script, limit).await {
+            Ok(_) => ParkedSession::Open(session, place),
+            Err(_) => ParkedSession::Closed(Box::new(session.close_for_now().await)),
+        };
+    }
+    planned.replace_session(parked_session).0
+}
+
+async fn await_download(
+    runner: &HostRunner,
+    plan: &NodePlan,
+    mut download: JoinHandle<ParkedNode>,
+) -> Result<ParkedNode, Problem> {
+    if !download.is_finished() {
+        runner.observer.event(&HostRunEvent::Phase { node: &plan.node, phase: DOWNLOADING });
+    }
+
+    tokio::select! {
+        biased;
+        ended = &mut download => ended.map_err(|error| Problem::new(format!("node `{}`: {DOWNLOADING}: {error}", plan.node))),
+        () = runner.cancellation.wait_for_request() => {
+            download.abort();
+            Err(super::plan_nodes::explain_early_stop(&plan.node))
         }
     }
 }

@@ -50,6 +50,19 @@ pub(crate) async fn add_further_packages(session: &mut NodeSession, plan: &mut N
     unknown
 }
 
+/// The script that downloads the packages of a plan in advance, up to the first operation that may change where they come from.
+pub(crate) fn build_download_script(plan: &NodePlan) -> String {
+    let adds_repository = |effect: &Effect| matches!(effect, Effect::Repository(_));
+    let keeps_sources =
+        |operation: &&Operation| !may_add_source(operation) && !operation.change.brings.iter().any(adds_repository);
+
+    let to_script = |operation: &Operation| match &operation.change.action.code {
+        ActionCode::Packages(transaction) => transaction.to_download_script(),
+        _ => None,
+    };
+    plan.operations.iter().take_while(keeps_sources).filter_map(to_script).collect()
+}
+
 /// True for a command of the user, a file of the package tool, and a package such as `cuda-keyring`.
 fn may_add_source(operation: &Operation) -> bool {
     if let ActionCode::Packages(transaction) = &operation.change.action.code {

@@ -106,19 +106,35 @@ impl PackageTransaction {
     /// The script that prints all packages which this transaction and the `earlier` ones would install. `None` if it
     /// installs nothing, or if a package comes from a file or a chosen repository.
     pub fn to_preview_script(&self, earlier: &[&PackageTransaction]) -> Option<String> {
+        Some(format!("package_preview {}\n", self.format_installation(earlier)?))
+    }
+
+    /// The script that only downloads the packages of this transaction, as far as it can.
+    pub fn to_download_script(&self) -> Option<String> {
+        Some(format!("package_download {} || :\n", self.format_installation(&[])?))
+    }
+
+    fn format_installation(&self, earlier: &[&PackageTransaction]) -> Option<String> {
         let installs = |step: &&PackageStep| matches!(step.action, PackageAction::Install | PackageAction::Latest);
         let first = self.steps.iter().find(installs)?;
         let steps = earlier.iter().chain([&self]).flat_map(|transaction| &transaction.steps);
 
         let mut arguments = vec![self.tool.name().to_owned(), format!("{NO_OPTIONS},{}", first.allow.join(","))];
-        for step in steps.filter(|step| step.action != PackageAction::Keep) {
+        // One call has one set of options, so it would add the recommendations that an earlier transaction leaves out.
+        let skips_recommends = |step: &PackageStep| step.allow.iter().any(|option| option == "no-recommends");
+        let gains_recommends =
+            |step: &PackageStep| installs(&step) && skips_recommends(step) && !skips_recommends(first);
+        let is_own = |step: &PackageStep| self.steps.contains(step);
+
+        for step in steps.filter(|step| step.action != PackageAction::Keep && (is_own(step) || !gains_recommends(step)))
+        {
             if step.spec.contains('@') {
                 return None;
             }
             // As for apt, a dash after the name means that the package is removed.
             arguments.push(format!("{}{}", step.spec, if step.action.removes() { "-" } else { "" }));
         }
-        Some(format!("package_preview {}\n", shell::join(arguments.iter().map(String::as_str))))
+        Some(shell::join(arguments.iter().map(String::as_str)))
     }
 
     /// The script that installs the removed packages again, and marks the earlier dependencies as such.
@@ -272,6 +288,20 @@ fn join_groups<'a>(items: impl Iterator<Item = (String, &'a str)>, separator: &s
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_preview_does_not_add_the_recommendations_that_an_earlier_transaction_leaves_out() {
+        let install = |name: &str, allow: &[&str]| {
+            let allow = allow.iter().map(|word| (*word).to_owned()).collect();
+            let step = PackageStep { allow, ..PackageStep::new(PackageAction::Install, name) };
+            PackageTransaction::new(PackageTool::Apt, vec![step])
+        };
+        let earlier = [&install("lean", &["no-recommends"]), &install("full", &[])];
+        assert_eq!(
+            install("new", &[]).to_preview_script(&earlier).as_deref(),
+            Some("package_preview apt -, full new\n")
+        );
+    }
 
     #[test]
     fn the_first_format_has_one_call_for_each_group() {

@@ -3,11 +3,12 @@
 
 use super::next_boot::{self, AdmittedUser};
 use crate::node::{AccessBackup, NodeFailure, NodeFailureReason};
-use crate::plan::{ModuleState, Operation, OperationVerb, Reach, ResourceId};
+use crate::plan::{ModuleState, NodePlan, Operation, OperationVerb, Reach, ResourceId};
 use crate::run::node::NodeRun;
 use crate::run::node::finding::{AccessCause, AccessLoss, Finding};
 use crate::run::node::perform::{node_progress::NodeProgress, open_steps::OpenSteps, operation_end::OperationEnd};
-use crate::run::node::scope::{service_rollback, unapplied_changes::UnappliedChanges};
+use crate::run::node::scope::service_rollback;
+use crate::run::node::scope::unapplied_changes::{UnappliedChanges, applies};
 use crate::run::read::planned_node::PlannedNode;
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -83,8 +84,9 @@ async fn check_changed_network(node_run: &mut NodeRun<'_>, ids: &[usize], open: 
     let last = plan.find_operation(suspects.pop()?)?;
     let has_failed = open.ends.iter().any(OperationEnd::has_failed);
 
-    let loss = prove_access(node_run, last, has_failed).await.err()?;
-    Some(AccessLoss { other_suspects: suspects, ..loss })
+    let mut loss = prove_access(node_run, last, has_failed).await.err()?;
+    loss.other_suspects.extend(suspects);
+    Some(loss)
 }
 
 /// Logs in a second time. The guard ends after the last operation that could cut the access was proven, so that a connection that
@@ -98,6 +100,13 @@ async fn prove_access(node_run: &mut NodeRun<'_>, operation: &Operation, has_fai
         || later.take_while(|later| later.change.restart.is_none()).any(|later| later.change.guards_access)
         || UnappliedChanges::find(plan, operation.id + 1, &[]).is_some();
     let is_unapplied = UnappliedChanges::find(plan, operation.id + usize::from(!has_failed), &[]).is_some();
+
+    if !has_failed && shares_next_test(operation, plan) {
+        let postponed = node_run.planned_node.session.postpone_proof().await;
+        postponed.map_err(|failure| describe_loss(node_run, operation, &failure))?;
+        node_run.untested.push(operation.id);
+        return Ok(());
+    }
 
     let planned_node = &mut *node_run.planned_node;
     let proof = async {
@@ -118,6 +127,7 @@ async fn prove_access(node_run: &mut NodeRun<'_>, operation: &Operation, has_fai
         retry_login(planned_node, RELOAD, unit.is_some() || operation.change.verb == OperationVerb::Run).await
     };
     proof.await.map_err(|failure| describe_loss(node_run, operation, &failure))?;
+    node_run.untested.clear();
     if stays_armed {
         return Ok(());
     }
@@ -128,6 +138,20 @@ async fn prove_access(node_run: &mut NodeRun<'_>, operation: &Operation, has_fai
         Err(failure) if failure.reason == NodeFailureReason::Local && operation.id < plan.operations.len() => Ok(()),
         Err(failure) => Err(describe_loss(node_run, operation, &failure)),
     }
+}
+
+/// True if the test of the next guarded operation also proves this one: only files, accounts and keys change in between. A service
+/// or a command puts changes in force, so it always has a test of its own.
+fn shares_next_test(operation: &Operation, plan: &NodePlan) -> bool {
+    let is_quick = |later: &&Operation| {
+        let is_plain =
+            |id: &ResourceId| matches!(id.footprint().reach, Reach::Paths | Reach::Accounts | Reach::Keys(_));
+        !later.change.guards_access && later.change.service.is_none() && later.resources.iter().all(is_plain)
+    };
+    let next = plan.operations.iter().skip(operation.id).find(|later| !is_quick(later));
+
+    let puts_in_force = operation.change.service.is_some() || operation.change.verb == OperationVerb::Run;
+    !puts_in_force && next.is_some_and(|next| next.change.guards_access && next.change.restart.is_none())
 }
 
 /// Ends a guard that is still armed, because the run ends or the machine restarts.
@@ -169,7 +193,13 @@ pub fn describe_loss(node_run: &NodeRun<'_>, operation: &Operation, failure: &No
         module.config.find_named_place(&message).or_else(|| module.config.find_cause(operation.place, name?))
     };
     let module = node_run.planned_node.desired.parts.iter().find(|module| module.name == operation.module);
-    AccessLoss { place: module.map_or(operation.place, find_place), ..loss }
+    let place = module.map_or(operation.place, find_place);
+
+    // The files that a service has read are a part of its own change.
+    let is_other = |id: &usize| {
+        *id != operation.id && node_run.plan.find_operation(*id).is_some_and(|other| !applies(operation, other))
+    };
+    AccessLoss { place, other_suspects: node_run.untested.iter().copied().filter(is_other).collect(), ..loss }
 }
 
 pub async fn retry_access_proof(planned_node: &mut PlannedNode, limit: Duration) -> Result<(), NodeFailure> {

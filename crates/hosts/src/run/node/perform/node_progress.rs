@@ -3,6 +3,8 @@
 use super::pending_triggers::PendingTriggers;
 use crate::plan::{NodePlan, Operation};
 use crate::run::node::NodeRun;
+use std::time::Instant;
+use suil_base::core::clock;
 
 /// A copy of it predicts the state after the steps that are sent ahead.
 #[derive(Clone, Default)]
@@ -26,6 +28,13 @@ pub(crate) struct StartedService<'a> {
     /// The duration and the output of its start.
     pub seconds: f64,
     pub output: String,
+    pub watched_since: Instant,
+}
+
+impl<'a> StartedService<'a> {
+    pub fn new(operation: &'a Operation) -> StartedService<'a> {
+        StartedService { operation, seconds: 0.0, output: String::new(), watched_since: clock::instant() }
+    }
 }
 
 impl<'a> NodeProgress<'a> {

@@ -98,17 +98,16 @@ impl<'a> NodeRun<'a> {
                 if let (Ok(output @ ScriptOutput { status: 0, .. }), Some(_)) =
                     (&end.result, self.index.find_service(operation))
                 {
-                    return progress.watched.push(StartedService {
-                        operation,
-                        seconds: end.seconds,
-                        output: join_output(output),
-                    });
+                    let (seconds, output) = (end.seconds, join_output(output));
+                    return progress.watched.push(StartedService { seconds, output, ..StartedService::new(operation) });
                 }
             }
             PlanStep::Verdict(_) => {
                 if let Some(service) = progress.take_watched(operation) {
                     // The watch may have ended long before its verdict was needed.
-                    let watched = end.seconds.max(service_scripts::find_watch_time(self, operation).as_secs_f64());
+                    let longest =
+                        service_scripts::find_watch_time(self, operation).min(service.watched_since.elapsed());
+                    let watched = end.seconds.max(longest.as_secs_f64());
                     let has_lasted = !runs_alone(operation) && service_scripts::find_readiness(operation).is_none();
                     end.seconds = service.seconds + if status == Some(0) && has_lasted { watched } else { end.seconds };
                     end.earlier_output = service.output;

@@ -21,7 +21,14 @@ pub fn build_preparation(node_run: &NodeRun<'_>, operation: &Operation) -> Strin
     }
 
     let verb = if service.is_reload { "reload" } else { "restart" };
-    format!("{script}{}suil_service_told {} {verb}\n", build_check_script(service), shell::quote(&service.unit))
+    script += &format!("{}suil_service_told {} {verb}\n", build_check_script(service), shell::quote(&service.unit));
+
+    // A time in the data is kept, whatever the unit is.
+    if service.watch_time.is_none() && !node_run.planned_node.session.target().has_service_watch_time {
+        let is_unconfigured = node_run.index.find_service(operation).is_some_and(|watched| watched.is_unconfigured);
+        script += if is_unconfigured { "suil_skip_needless_watch yes\n" } else { "suil_skip_needless_watch\n" };
+    }
+    script
 }
 
 /// Returns the line after which the functions of `collector/guards/service.sh` are about the service of this operation.

@@ -161,9 +161,7 @@ impl<'a> StepSequence<'a> {
             self.ahead.last = operation.id;
             self.bytes += operation.change.action.uploads.iter().map(|one| one.content.size() as usize).sum::<usize>();
             match node_run.index.find_service(operation) {
-                Some(_) => {
-                    self.ahead.watched.push(StartedService { operation, seconds: 0.0, output: String::new() });
-                }
+                Some(_) => self.ahead.watched.push(StartedService::new(operation)),
                 None => self.ahead.pending.complete(operation),
             }
         }

@@ -2,7 +2,8 @@
 
 use super::plan_index::PlanIndex;
 use crate::catalogue::ModuleGraph;
-use crate::plan::{DesiredState, NodePlan, Operation, OperationVerb, Reach, ResourceId};
+use crate::plan::implied_triggers::has_similar_name;
+use crate::plan::{DesiredState, NodePlan, Operation, OperationVerb, Reach, ResourceId, ServiceStep};
 use crate::run::node::scope::service_rollback;
 use std::collections::{HashMap, HashSet};
 
@@ -15,6 +16,8 @@ pub(crate) struct WatchedService {
     /// The paths that a rollback restores.
     paths: HashSet<String>,
     unit: String,
+    /// True if it is only started, and the data says nothing about its settings.
+    pub is_unconfigured: bool,
 }
 
 impl WatchedService {
@@ -42,7 +45,9 @@ impl WatchedService {
             let paths =
                 changes.iter().flat_map(|change| &change.resources).flat_map(|id| id.footprint().paths).collect();
             let modules = find_requiring_modules(operation, desired, graph);
-            Some((operation.id, WatchedService { resources, modules, paths, unit: service.unit.clone() }))
+            let (unit, is_unconfigured) =
+                (service.unit.clone(), plan.undo.is_none() && starts_as_packaged(operation, desired));
+            Some((operation.id, WatchedService { resources, modules, paths, unit, is_unconfigured }))
         };
         plan.operations.iter().filter_map(watch).collect()
     }
@@ -61,13 +66,25 @@ impl WatchedService {
                 || footprint.paths.iter().any(|path| self.paths.contains(path))
         };
         waits_for_all_services(later, index)
-            || self.modules.contains(&later.module)
+            || later.list_modules().any(|module| self.modules.contains(module))
             || later.resources.iter().any(is_related)
             || index.find_service(later).is_some_and(|other| self.would_mix_files_of(other))
             || later.triggered_by.iter().any(|id| own.resources.contains(id))
             // The verdict removes the pending trigger of the service, which this operation would request again.
             || index.list_reactions(later).iter().any(|reaction| reaction.resources == own.resources)
     }
+}
+
+fn starts_as_packaged(operation: &Operation, desired: &DesiredState) -> bool {
+    let Some(service) = &operation.change.service else { return false };
+
+    // Only a service without any trigger gets a plain start. An instance always has settings of its own.
+    let is_plain_start = operation.change.action.has_service_step(&[ServiceStep::Start])
+        && operation.triggered_by.is_empty()
+        && service.checks.is_empty()
+        && !service.unit.contains('@');
+    let is_of_service = |path: String| has_similar_name(&path, &service.unit) || path.contains(&service.unit);
+    is_plain_start && !desired.resources().flat_map(|resource| resource.id().footprint().paths).any(is_of_service)
 }
 
 fn find_requiring_modules(operation: &Operation, desired: &DesiredState, graph: &ModuleGraph) -> HashSet<String> {

@@ -79,8 +79,7 @@ fn explain_silent_node(plan: &NodePlan, id: usize, last_try: &str) -> Problem {
 pub(super) fn explain_other_suspect(plan: &NodePlan, id: usize) -> Problem {
     let Some(operation) = plan.find_operation(id) else { return Problem::default() };
     let what = format!("node `{}`: operation {id}, `{}`, may be the cause instead", plan.node, operation.change.title);
-    Problem { place: operation.place, ..Problem::new(what) }
-        .note("the network changed while both were watched, so the undo covers both")
+    Problem { place: operation.place, ..Problem::new(what) }.note("one login has tested both, so the undo covers both")
 }
 
 /// The notes about changes of the access that no daemon had applied when the run stopped.

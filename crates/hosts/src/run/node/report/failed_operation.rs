@@ -73,17 +73,21 @@ pub(crate) fn explain_node_failure(operation: &Operation, failure: &NodeFailure)
 
 /// The line of the data that causes the failed operation. Of several packages, the last one in the node's message is used.
 fn find_data_place(desired: &DesiredState, operation: &Operation, message: &str) -> Option<Place> {
-    let module = desired.parts.iter().find(|module| module.name == operation.module)?;
     let names = operation.resources.iter().map(|id| (id, id.name().split(": ").next().unwrap_or_default()));
     let (id, name) = names.rev().max_by_key(|(_, name)| message.rfind(name).map(|at| (at + name.len(), name.len())))?;
 
+    let find_module = |name: &String| desired.parts.iter().find(|module| module.name == *name);
+    let further = operation.further_modules.iter().filter_map(find_module).find(|module| module.declares(id));
+    let module = further.or_else(|| find_module(&operation.module))?;
     let find_declaration = || module.resources.iter().find(|resource| resource.id() == *id)?.place();
+    let place = if further.is_some() { find_declaration() } else { operation.place };
+
     // A module may add a prefix to the user's name, as in `sudoer group-admins`.
-    let find_in_data = |name| module.config.find_cause(operation.place, name);
+    let find_in_data = |name| module.config.find_cause(place, name);
     let command = operation.change.shown_code.as_deref().filter(|_| operation.change.has_code_of_data);
     find_in_data(command.unwrap_or(name))
         .or_else(|| find_in_data(name.split_once('-')?.1))
-        .or_else(|| module.config.find_quoted_cause(operation.place, message))
+        .or_else(|| module.config.find_quoted_cause(place, message))
         .or_else(find_declaration)
 }
 

@@ -31,7 +31,7 @@ impl UnappliedChanges {
 }
 
 /// True if `reader` puts the change of `writer` in force.
-fn applies(reader: &Operation, writer: &Operation) -> bool {
+pub(crate) fn applies(reader: &Operation, writer: &Operation) -> bool {
     let read_at_start = reader.change.service.iter().flat_map(|service| &service.reacts_to);
     reader.triggered_by.iter().chain(read_at_start).any(|id| writer.resources.contains(id))
 }
