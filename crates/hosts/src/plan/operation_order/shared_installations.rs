@@ -153,7 +153,7 @@ mod tests {
         for between in [
             "file /usr/sbin/policy-rc.d {content: x}",
             "file /etc/default/locale {content: x}",
-            "file /etc/b/conf {content: x}",
+            "file /etc/default/b {content: x}",
             "command prepare {run: prepare}",
             "service nftables {running: true}",
         ] {
