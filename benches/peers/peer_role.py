@@ -83,8 +83,6 @@ class Service:
     name: str
     restart_on: str | None = None
     """The path of its configuration file."""
-    port: int | None = None
-    """suil takes this port as the proof that the service has started. The other tools do not wait for a service."""
 
 
 @dataclass(frozen=True)

@@ -60,11 +60,11 @@ SHOP_ROLE = Role(
     timers=(Timer("shop-tidy", "/usr/bin/find /var/tmp -user shop -mtime +7 -delete", "shop", "03:00"),),
     services=(
         Service("nftables", restart_on="/etc/nftables.conf"),
-        Service("redis-server", port=6379),
-        Service("memcached", restart_on="/etc/memcached.conf", port=11211),
-        Service("prometheus-node-exporter", restart_on="/etc/default/prometheus-node-exporter", port=9100),
-        Service("shop", port=8080),
-        Service("haproxy", restart_on="/etc/haproxy/haproxy.cfg", port=80),
+        Service("redis-server"),
+        Service("memcached", restart_on="/etc/memcached.conf"),
+        Service("prometheus-node-exporter", restart_on="/etc/default/prometheus-node-exporter"),
+        Service("shop"),
+        Service("haproxy", restart_on="/etc/haproxy/haproxy.cfg"),
     ),
 )
 

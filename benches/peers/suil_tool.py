@@ -14,10 +14,7 @@ SUIL, SUIL_WITH_DEFAULTS = "suil", "suil, defaults"
 
 
 class Suil(Tool):
-    """Has the key exchange of the peers, changes all nodes at once, and knows the ports of the services (`ready`).
-
-    With `has_defaults`, it gets none of these settings.
-    """
+    """Has the key exchange of the peers, and changes all nodes at once. With `has_defaults`, it does neither."""
 
     def __init__(self, program: Path, has_defaults: bool = False) -> None:
         self.program, self.has_defaults = program, has_defaults
@@ -69,8 +66,6 @@ class Suil(Tool):
         attributes: dict[str, Any] = {"running": True, "enabled": True}
         if service.restart_on:
             attributes["restart_on"] = [f"file {service.restart_on}"]
-        if service.port and not self.has_defaults:
-            attributes["ready"] = {"port": service.port}
         return attributes
 
     def build_command(self, folder: Path, nodes: LentNodes, case: Case) -> list[str | Path]:
