@@ -5,7 +5,7 @@
 # Written before this text by suil: suil_nonce, suil_name (of the private folder) and suil_early (the text of a first
 # job, or nothing).
 # A request is a line `VERB SIZE TOKEN` and SIZE bytes of text. The text's last line is `#TOKEN`, so that a text that was
-# cut off never runs.
+# cut off never runs. A short text has the SIZE `-`, and a line end after that line.
 #   job  runs the steps of operations, each with an answer of its own (see operations/steps.sh)
 #   ask  runs the text, stdout straight into the answer
 #   do   evaluates the text in the session's own shell: uploads, the lock
@@ -17,7 +17,7 @@
 # and the next ping is answered with `@@NOTICE NONCE REASON`.
 
 # shellcheck disable=SC2154 # written before this text
-: "$suil_nonce" "$suil_name"
+: "$suil_nonce" "$suil_name" "$lib_newline"
 
 LC_ALL=C
 PATH=/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin
@@ -81,8 +81,9 @@ suil_leave() {
 		journal_mark reverted
 	fi
 	suil_owns || suil_locked=
-	[ -z "${managed_notes:-}$suil_locked" ] || rm -rf -- ${managed_notes:+"$managed_notes"} ${suil_locked:+"$suil_locked"}
-	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || rm -rf -- "$suil_folder"
+	set -- ${managed_notes:+"$managed_notes"} ${suil_locked:+"$suil_locked"}
+	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || set -- "$@" "$suil_folder"
+	[ $# = 0 ] || rm -rf -- "$@"
 	exit 0
 }
 
@@ -128,6 +129,15 @@ suil_take() {
 		[ -z "$suil_watch" ] || true >|"$suil_folder/alive"
 	done
 	suil_take "$suil_left"
+}
+
+# suil_read_lines: reads the text of a short request into suil_text, without a process. Fails if it was cut off.
+suil_read_lines() {
+	while IFS= read -r suil_line; do
+		[ "$suil_line" != "#$suil_token" ] || return 0
+		suil_text=$suil_text$suil_line$lib_newline
+	done
+	return 1
 }
 
 # suil_process PID: sets suil_parent and suil_since, the start time, which distinguishes a process from a later one with
@@ -283,7 +293,7 @@ suil_receive() {
 [ ! -e $4 ] || rm -f -- $4"
 	case $3 in
 	"$suil_folder"/*) ;;
-	*) printf 'rm -f -- %s\n' "$4" >>"$suil_folder/staged" ;;
+	*) printf '[ ! -e %s ] || rm -f -- %s\n' "$4" "$4" >>"$suil_folder/staged" ;;
 	esac
 	if ! { go_beside "$3" && stage_file "$entry"; } 2>|"$suil_folder/said"; then
 		[ $# = 5 ] || suil_take "$1" >/dev/null
@@ -480,7 +490,6 @@ suil_guard() {
 	[ -z "$suil_watch" ] || [ "$suil_patience" != "$1" ] || return 0
 	[ -z "$suil_watch" ] || kill "$suil_watch" 2>/dev/null
 	suil_patience=$1
-	: >"$suil_folder/alive"
 	(
 		suil_nap='' suil_silent=0 suil_wait=$((suil_patience < 10 ? suil_patience : 10))
 		trap 'kill $suil_nap 2>/dev/null; exit 0' TERM
@@ -488,7 +497,7 @@ suil_guard() {
 			if [ -e "$suil_folder/alive" ] || [ -s "$suil_folder/busy" ]; then suil_silent=0; fi
 			[ "$suil_silent" -lt "$suil_patience" ] || break
 			if [ "$suil_silent" -ge 30 ] && suil_watches_net; then break; fi
-			rm -f -- "$suil_folder/alive"
+			[ ! -e "$suil_folder/alive" ] || rm -f -- "$suil_folder/alive"
 			sleep "$suil_wait" &
 			suil_nap=$!
 			wait "$suil_nap"
@@ -606,9 +615,21 @@ suil_describe_node() {
 		printf '%s %s\n' "${suil_file##*/}" "$suil_line"
 	done
 	# The kernel only searches its routes, and sends nothing. Ansible asks for the same addresses.
-	ip -o route get 8.8.8.8
-	ip -o route get 2404:6800:400a:800::1012
-	ip -o addr show up scope global
+	set -- 'addr show up scope global' 'route get 8.8.8.8' 'route get 2404:6800:400a:800::1012'
+	suil_line=$(
+		exec ip -o -force -batch - <<END
+$1
+$2
+$3
+END
+	)
+	if [ -n "$suil_line" ]; then
+		printf '%s\n' "$suil_line"
+	else
+		# The ip of BusyBox takes one command at a time.
+		# shellcheck disable=SC2086 # the words of a command
+		for suil_line; do ip -o $suil_line; done
+	fi
 	return 0
 }
 
@@ -670,7 +691,9 @@ unset suil_early
 
 while read -r suil_verb suil_size suil_token; do
 	suil_text=
-	if [ "$suil_size" -gt 0 ]; then
+	if [ "$suil_size" = - ]; then
+		suil_read_lines || exit 0
+	elif [ "$suil_size" -gt 0 ]; then
 		# The usual request takes one process instead of two.
 		[ "$suil_size" -le 65536 ] && suil_text=$(exec dd bs="$suil_size" count=1 iflag=fullblock 2>/dev/null) ||
 			suil_text=$(suil_take "$suil_size")

@@ -400,9 +400,11 @@ mod tests {
     async fn a_text_that_was_cut_is_never_run() {
         let folder = tempfile::tempdir().expect("folder");
         let mark = folder.path().join("mark");
-        for text in [format!("touch {}\ntrue\n", mark.display()), format!("touch {}\n#other", mark.display())] {
+        let texts = ["true\n", "#other", "#other\n"].map(|end| format!("touch {}\n{end}", mark.display()));
+        let requests =
+            texts.iter().flat_map(|text| [format!("ask {} t\n{text}", text.len() + 20), format!("ask - t\n{text}")]);
+        for request in requests {
             let mut session = open().await;
-            let request = format!("ask {} t\n{text}", text.len() + 20);
             session.channel.send_part(request.as_bytes(), true).await.expect("sent");
             session.close().await;
             assert!(!mark.exists());
@@ -411,6 +413,17 @@ mod tests {
         let request = session_program::format_request("ask", "t", &format!("touch {}", mark.display()));
         session.channel.send(&request).await.expect("sent");
         wait_until_async("a whole text is run", async || mark.exists()).await;
+    }
+
+    #[tokio::test]
+    async fn short_and_long_requests_arrive_unchanged() {
+        let mut session = open().await;
+        let short = " a\\\n\n\t#b \\n $x * \n";
+        for text in [short, "ä\u{1}\u{7f}\u{81}\r\n", &short.repeat(200)] {
+            let script = format!("printf %s {}", session_program::quote_word(text));
+            let output = session.run("test", &script, Duration::from_secs(600)).await;
+            assert_eq!(output.map_err(|failure| failure.problem).expect("an answer").stdout, text);
+        }
     }
 
     /// The process number of an ended job may be used again before the session ends.

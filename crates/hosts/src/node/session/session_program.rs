@@ -156,8 +156,17 @@ pub(crate) fn read_function_name(line: &'static str) -> Option<&'static str> {
 /// connection was cut, and nothing of the text runs.
 pub(crate) fn format_request(verb: &str, token: &str, text: &str) -> Vec<u8> {
     let text = format!("{}\n#{token}", text.trim_end_matches('\n'));
+
+    // The `read` of some shells changes other bytes.
+    let is_plain = |byte: u8| matches!(byte, b' '..=b'~' | b'\t' | b'\n');
+    if text.len() <= SHORT_REQUEST && text.bytes().all(is_plain) {
+        return format!("{verb} - {token}\n{text}\n").into_bytes();
+    }
     format!("{verb} {} {token}\n{text}", text.len()).into_bytes()
 }
+
+/// A shell reads a pipe byte by byte. Up to this size, that is cheaper than starting `dd`.
+const SHORT_REQUEST: usize = 2560;
 
 /// Logs a script for `-vv`, without the nonce of the answers and [`FUNCTION_RESET`].
 pub(crate) fn log_script(node: &str, nonces: &SessionNonces, script: &str) {
