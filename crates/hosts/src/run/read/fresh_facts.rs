@@ -85,7 +85,5 @@ impl HostRunContext {
 
 /// The names and addresses of a node, which operations may change.
 pub(crate) fn request_description() -> FactRequest {
-    let mut request = InForceFact::request("suil_describe_node");
-    request.mark_as_stock();
-    request
+    InForceFact::request("suil_describe_node")
 }
