@@ -80,9 +80,10 @@ passwd_of() {
 }
 
 # checked_awk ARG…: fails if the output cannot be written. The awk of BusyBox would succeed, and leave half a file on a full disk.
-checked_awk() (
+checked_awk() {
+    local checked_text
     checked_text=$(awk "$@" && echo .) && printf %s "${checked_text%.}"
-)
+}
 
 # home_of USER: sets home, uid and gid; the status is that of passwd_of.
 home_of() {
@@ -278,15 +279,16 @@ put_file() {
         [ -O . ] || [ "$own_uid" != 0 ] || fail "$1 was replaced by another file"
         exec 9<"$put_staged"
     fi
-    put_label='' put_like=${6:-} put_same=''
+    put_label='' put_like=${6:-} put_same='' put_old_mode=''
     own_ids
     if [ -e "$entry" ] && [ ! -L "$entry" ]; then
         [ /proc/self/fd/8 -ef "$entry" ] || open_entry || exit 1
         put_access=$(stat -L -c '%u %g %a %U %G' -- "$entry_at")
         put_names=${put_access#* * * } put_access=${put_access% * *}
+        put_group=${put_access#* } put_old_mode=${put_access##* }
         if [ -z "$put_like" ] && [ "$own_uid" = 0 ]; then
             case $3 in - | "${put_access%% *}" | "${put_names%% *}") put_same=yes ;; esac
-            case $4 in - | "${put_names#* }") ;; *) put_same='' ;; esac
+            case $4 in - | "${put_group% *}" | "${put_names#* }") ;; *) put_same='' ;; esac
         fi
         put_like=${put_like:-$entry_at}
     else
@@ -298,7 +300,7 @@ put_file() {
     keep_copied=''
     if [ -n "$put_like" ]; then keep_attributes "$put_like"; fi
     if [ -n "$put_same" ] && [ -n "$keep_copied" ]; then
-        chmod -- "$put_mode" /proc/self/fd/9 || exit 1
+        [ "${put_mode#0}" = "$put_old_mode" ] || chmod -- "$put_mode" /proc/self/fd/9 || exit 1
     else
         change_access /proc/self/fd/9 "$put_owner" "${put_group%% *}" "$put_mode" || exit 1
         if [ -n "$put_like" ]; then keep_capabilities "$put_like"; fi

@@ -86,8 +86,7 @@ managed_recover() {
 # managed_flush FOLDER: writes the changes that were noted in the private folder of a session.
 managed_flush() (
     [ -s "$1/managed" ] && IFS= read -r managed_node <"$1/managed-node" || exit 0
-    # A full disk may have left a part of the last line.
-    if managed_new=$(grep -E '	(made|found|gone)$' -- "$1/managed")$lib_newline; then managed_store || exit 0; fi
+    managed_store <"$1/managed" || exit 0
     true >|"$1/managed"
 )
 
@@ -101,10 +100,11 @@ managed_after() {
     managed_note "$managed_new"
     managed_flush "${suil_folder:-/dev/null}"
     # The operation has succeeded, so a failure here does not fail it.
-    managed_store || managed_defer || :
+    printf %s "$managed_new" 2>/dev/null | managed_store || managed_defer || :
     managed_new=''
 }
 
+# managed_store: writes the list with the changes on stdin.
 managed_store() {
     managed_place
     if [ -z "$managed_file" ] || managed_write; then return 0; fi
@@ -113,13 +113,13 @@ managed_store() {
     return 1
 }
 
-# managed_merge: prints the list with the changes of managed_new. Lists have thousands of lines, too many for the shell.
+# managed_merge: prints the list with the changes on stdin. Lists have thousands of lines, too many for the shell.
 managed_merge() {
     managed_old=$managed_file
     [ -f "$managed_old" ] || managed_old=/dev/null
     export managed_node
     # shellcheck disable=SC2016 # for awk
-    printf %s "$managed_new" | checked_awk '
+    checked_awk '
 # With a pattern that ends in `*$`, mawk takes 200 times as long.
 function key_of(line, fields, count) {
     count = split(line, fields, "\t")
@@ -132,6 +132,8 @@ BEGIN {
 is_new {
     key = key_of($0)
     word = substr($0, length(key) + 1)
+    # A full disk may have left a part of the last line.
+    if (key == "" || word !~ /^(made|found|gone)$/) next
     if (!(key in origin)) keys[++news] = key
     if (word != "found") replaced[key] = 1
     if (word != "found" || origin[key] != "made") origin[key] = word

@@ -49,7 +49,7 @@ managed_replay() (
     if read -r _ && IFS= read -r managed_folder && IFS= read -r managed_node; then
         if suil_lives "$managed_folder/job" || suil_lives "$managed_folder/work"; then exit 0; fi
         managed_new=$(managed_read_notes)
-        [ -z "$managed_new" ] || { managed_new=$managed_new$lib_newline && managed_store; } || exit 0
+        [ -z "$managed_new" ] || printf '%s\n' "$managed_new" | managed_store || exit 0
     fi
     rm -f -- "$managed_old_notes"
 )

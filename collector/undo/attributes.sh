@@ -8,6 +8,11 @@
 # contain a backslash or a line break.
 attributes_list() {
     attributes_dump=$(attributes_call dump "$@" 2>/dev/null) || return 0
+    if [ -z "$attributes_dump" ]; then
+        printf 'attributes\t-\t%s\n' "$@"
+        return
+    fi
+
     { printf '%s\n' "$attributes_dump" && printf '%%%s\n' "$@"; } | awk -v is_single="$(($# == 1))" '
         /^# file: / { path = is_single ? "" : substr($0, 9); gsub(/\\015/, "\r", path); lists[path] = ""; next }
         /^%/ {
