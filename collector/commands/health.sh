@@ -180,8 +180,13 @@ health_services() {
 list_services() {
     [ -d /run/systemd/system ] || return 0
 
-    # Both wait for the system, so they run at once.
-    list_listeners | { list_unit_states "$@" </dev/null && cat; }
+    # systemd and the tables of sockets are both slow, so they are read at once.
+    {
+        list_unit_states "$@" </dev/null
+        echo %
+        # shellcheck disable=SC2012 # busybox has no `find -lname`
+        ls -l /proc/[0-9]*/fd /dev/null 2>/dev/null
+    } | add_ages_and_sockets
 }
 
 list_unit_states() {
@@ -192,24 +197,6 @@ list_unit_states() {
 
     case $list_units in *ActiveState=inactive* | *ActiveState=failed*) printf '%s\n\n' "$list_units" | list_stop_jobs ;; esac
     case $list_units in *NRestarts=[1-9]*) printf '%s\n\n' "$list_units" | list_clean_exits ;; esac
-    printf '%s\n\n' "$list_units" | list_ages
-}
-
-# As print_process_age, for the main process of each unit.
-list_ages() {
-    awk -F = '
-        function read_start(pid, file, line, fields) {
-            file = "/proc/" pid "/stat"
-            if ((getline line <file) <= 0) return -1
-            close(file)
-            sub(/.*\) /, "", line)
-            split(line, fields, " ")
-            return fields[20]
-        }
-        BEGIN { now = read_start("self") }
-        NF { value[$1] = $2 }
-        !NF && value["MainPID"] > 0 && (start = read_start(value["MainPID"])) >= 0 { print "Age=" value["Id"], (now - start) / 100 }
-        !NF { split("", value) }'
 }
 
 list_clean_exits() {
@@ -230,14 +217,38 @@ list_stop_jobs() {
         done
 }
 
-list_listeners() {
-    {
-        cat /proc/net/tcp /proc/net/tcp6
-        # shellcheck disable=SC2012 # busybox has no `find -lname`
-        ls -l /proc/[0-9]*/fd /dev/null
-    } 2>/dev/null | awk '
-        $4 == "0A" { addresses["socket:[" $10 "]"] = $2; is_served[substr($2, length($2) - 3)]; print "Listener=" $2; next }
-        $4 == "01" && !(substr($2, length($2) - 3) in is_served) { peers["socket:[" $10 "]"] = $3; next }
+# add_ages_and_sockets: copies the units on stdin, up to a line `%`, with their ages as in print_process_age. The open files of all
+# processes follow that line, and show to whom the sockets belong.
+add_ages_and_sockets() {
+    awk '
+        function read_start(pid, file, line, fields) {
+            file = "/proc/" pid "/stat"
+            if ((getline line <file) <= 0) return -1
+            close(file)
+            sub(/.*\) /, "", line)
+            split(line, fields, " ")
+            return fields[20]
+        }
+        function read_sockets(file) {
+            while ((getline <file) > 0) {
+                port = substr($2, length($2) - 3)
+                if ($4 == "0A") { addresses["socket:[" $10 "]"] = $2; is_served[port]; listeners = listeners "Listener=" $2 "\n" }
+                if ($4 == "01" && !(port in is_served)) peers["socket:[" $10 "]"] = $3
+            }
+        }
+        BEGIN { now = read_start("self"); read_sockets("/proc/net/tcp"); read_sockets("/proc/net/tcp6") }
+
+        $0 == "%" && !is_file { is_file = 1; printf "%s%s", ages, listeners; next }
+        !is_file {
+            print
+            if (/^Id=/) id = substr($0, 4)
+            if (/^MainPID=/) pid = substr($0, 9) + 0
+            if (NF) next
+            if (pid > 0 && (start = read_start(pid)) >= 0) ages = ages "Age=" id " " (now - start) / 100 "\n"
+            pid = 0
+            next
+        }
+
         /^\/proc\// { split($0, parts, "/"); pid = parts[3]; is_known = 0; next }
         !is_known && ($NF in addresses || $NF in peers) {
             file = "/proc/" pid "/cgroup"
