@@ -15,12 +15,15 @@ describe_services() {
     fi
     printf '%s\n\n' "$described_units"
     for described_unit; do
-        printf 'StartSettings=%s %s\n' "$described_unit" "$(list_start_settings "${described_unit%.service}" | tr '\n' ' ')"
+        printf 'StartSettings=%s ' "$described_unit"
+        list_start_settings "${described_unit%.service}"
+        echo
     done
 
+    [ -n "$described_folders" ] && may_be_packaged "$described_folders" || return 0
     # No package has the units in /etc/systemd, so the search is often needless.
     described_files=$(printf '%s\n' "$described_units" | sed -nE 's,^(Fragment|Source)Path=(/usr)?(/lib/.*|/etc/(rc.d/)?init.d/.*),\3,p')
-    [ -n "$described_files" ] && [ -n "$described_folders" ] || return 0
+    [ -n "$described_files" ] || return 0
     list_packaged_paths | FOLDERS=$described_folders UNITS=$described_files awk '
         BEGIN {
             for (at = split(ENVIRON["FOLDERS"], words, " "); at > 0; at--) is_folder[words[at]] = 1
@@ -29,16 +32,26 @@ describe_services() {
         split($2, names, "/") && ("/" names[2] "/" names[3] in is_folder || $2 in is_unit) { print "Packaged=" $0 }'
 }
 
-# list_start_settings SERVICE: prints the settings that the program reads only at its start. `*` means all or nearly all of
-# them. The reload of such a program succeeds all the same.
+# may_be_packaged "FOLDER…": false if no path in the lists of dpkg contains one of them. dpkg-query takes much longer to tell that.
+may_be_packaged() {
+    need dpkg-query || return 0
+    local packaged_folders="$1" packaged_folder
+    set -f --
+    for packaged_folder in $packaged_folders; do set -- "$@" -e "$packaged_folder"; done
+    set +f
+    grep -qsF "$@" /var/lib/dpkg/info/*.list || [ $? != 1 ]
+}
+
+# list_start_settings SERVICE: prints the settings that the program reads only at its start, without a line end. `*` means all or
+# nearly all of them. The reload of such a program succeeds all the same.
 list_start_settings() {
     case $1 in
-    dnsmasq | dnsmasq@* | docker) echo '*' ;;
-    mosquitto) echo bind_address listener port protocol user ;;
-    postfix | postfix@*) echo inet_interfaces inet_protocols ;;
+    dnsmasq | dnsmasq@* | docker) printf '*' ;;
+    mosquitto) printf 'bind_address listener port protocol user' ;;
+    postfix | postfix@*) printf 'inet_interfaces inet_protocols' ;;
     postgresql | postgresql@*)
         for start_server in /usr/lib/postgresql/*/bin/postgres; do
-            [ ! -x "$start_server" ] || "$start_server" --describe-config | awk '$2 == "postmaster" { print tolower($1) }'
+            [ ! -x "$start_server" ] || "$start_server" --describe-config | awk '$2 == "postmaster" { printf "%s ", tolower($1) }'
         done
         ;;
     esac
