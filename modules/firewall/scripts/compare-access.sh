@@ -3,14 +3,17 @@
 # Needs read-chains.sh. The module defines filter_ufw_ports and filter_firewalld_ports.
 
 has_earlier_firewall() {
-    has_ufw || has_firewalld || read_earlier_rules | grep -q "input.*drop"
+    has_ufw || has_firewalld || { has_earlier_rules && read_earlier_rules | grep -q "input.*drop"; }
 }
 
 # filter_earlier_ports LINES: prints what the present firewall allows of these ports, as keep-ufw-ports.sh does.
 filter_earlier_ports() {
     ! has_ufw || printf '%s\n' "$1" | filter_ufw_ports
     ! has_firewalld || printf '%s\n' "$1" | filter_firewalld_ports
-    { read_earlier_rules && printf '%s\n' "$1"; } | awk -F '\t' '
+    {
+        ! has_earlier_rules || read_earlier_rules
+        printf '%s\n' "$1"
+    } | awk -F '\t' '
         function has_port(rule, port, words, at, ends) {
             if (!sub(/.*dport /, "", rule)) return rule !~ /icmp|protocol|l4proto|ct state|iif(name)? "?lo/
             for (at = split(rule, words, /[ ,]+/); at > 0; at--) if (words[at] ~ /^[0-9]+(-[0-9]+)?$/) {

@@ -30,9 +30,14 @@ split_rules() {
         }'
 }
 
-# The rules that the file loads at a boot, unless it is that of suil.
+# True if the file is loaded at a boot, and suil has not written it. The mark is usually in its second line.
+has_earlier_rules() {
+    [ -f "$path" ] || return 1
+    { read -r _ && IFS= read -r second_line; } <"$path" && case $second_line in '# Written by suil'*) return 1 ;; esac
+    ! grep -q '^# Written by suil' "$path" && systemctl is-enabled --quiet nftables
+}
+
 read_earlier_rules() {
-    [ -f "$path" ] && ! grep -q '^# Written by suil' "$path" && systemctl is-enabled --quiet nftables || return 0
     { unshare -n sh -c "nft -f $path && nft -s list ruleset" 2>/dev/null || cat "$path"; } | split_rules
 }
 
@@ -42,7 +47,7 @@ has_firewalld() {
 
 # Prints the earlier rules that the data does not replace: all but those for incoming connections.
 list_ending_rules() {
-    read_earlier_rules |
+    ! has_earlier_rules || read_earlier_rules |
         awk -F '\t' -v path="$path" '
             $3 == "" || $3 == "input" || $4 == "policy accept" || $3 $4 == "forwardpolicy drop" { next }
             # Such a rule matters only beside one that drops, which is printed.
@@ -60,7 +65,7 @@ list_ending_rules() {
 list_ending_limits() {
     [ "$forward" = leave ] && grep -qsx 1 /proc/sys/net/ipv4/ip_forward /proc/sys/net/ipv6/conf/all/forwarding &&
         is_router=1 || is_router=0
-    read_earlier_rules | awk -F '\t' -v path="$path" -v is_router="$is_router" '
+    ! has_earlier_rules || read_earlier_rules | awk -F '\t' -v path="$path" -v is_router="$is_router" '
         $3 == "input" && $4 ~ /saddr/ && $4 !~ /(^| )accept( |$)/ || is_router && $3 $4 == "forwardpolicy drop" {
             print path ": " $1 ", " $2 ": " $4
         }'
@@ -82,11 +87,17 @@ list_ending_limits() {
 
 # A packet must pass all tables: those in force, and those that netfilter-persistent loads at the next boot.
 list_dropping_tables() {
-    nft -s list ruleset 2>/dev/null | find_dropping_tables 'stays closed'
+    ruleset=$(nft -s list ruleset 2>/dev/null)
+    has_only_own_table "$ruleset" || printf '%s\n' "$ruleset" | find_dropping_tables 'stays closed'
     saved=/etc/iptables/rules.v4
     [ -s $saved ] && systemctl is-enabled --quiet netfilter-persistent || return 0
     unshare -n sh -c "iptables-restore <$saved && nft -s list ruleset" 2>/dev/null |
         find_dropping_tables "is closed at boot by $saved"
+}
+
+has_only_own_table() { # RULESET
+    case $1 in *'table '*'table '*) return 1 ;; '' | 'table inet suil {'*) return 0 ;; esac
+    return 1
 }
 
 # find_dropping_tables WORDS: prints the tables on stdin that end by dropping, and have no rule for a port of `allowed`,

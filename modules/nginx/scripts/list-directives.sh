@@ -4,10 +4,16 @@
 # list_directives FILE…: prints each directive of these files and of the files that they include. Tabs separate its
 # file, its line, the number of its server, the blocks around it (`http > server > `), and its words without quotes.
 list_directives() {
-    LC_ALL=C awk -v OFS='\t' '
+    expand_usual_includes
+    expanded=$expanded LC_ALL=C awk -v OFS='\t' '
         function include(pattern, blocks, depth, command, paths, count, path, at) {
             if (pattern !~ /^\//) pattern = "/etc/nginx/" pattern
             if (pattern !~ /[*?[]/) return walk(pattern, blocks, depth)
+            if (at = index(ENVIRON["expanded"], "=" pattern "\n")) {
+                split(substr(ENVIRON["expanded"], at), paths, "\n")
+                for (at = 2; paths[at] !~ /^=\//; at++) walk(paths[at], blocks, depth)
+                return
+            }
             gsub(/[^]A-Za-z0-9_.\/*?!^[-]/, "\\\\&", pattern)
             command = "for path in " pattern "; do [ ! -f \"$path\" ] || printf \"%s\\n\" \"$path\"; done"
             while ((command | getline path) > 0) paths[++count] = path
@@ -39,6 +45,21 @@ list_directives() {
             tokens = "#.*|\"([^\"\\\\]|\\\\.)*\"|\047[^\047]*\047|[;{}]|([$][{][^}]*[}]|[^ \t\r;{}])+"
             for (top = 1; top < ARGC; top++) include(ARGV[top], "", 0)
         }' "$@"
+}
+
+# Sets `expanded` to a line `=PATTERN` and the files of each usual pattern. For other patterns, awk starts a shell.
+expand_usual_includes() {
+    expanded='' line_end='
+'
+    for usual_pattern in 'modules-enabled/*.conf' 'conf.d/*.conf' 'sites-enabled/*'; do
+        expanded="$expanded=/etc/nginx/$usual_pattern$line_end"
+        for usual_file in /etc/nginx/$usual_pattern; do
+            [ ! -f "$usual_file" ] || expanded=$expanded$usual_file$line_end
+        done
+    done
+
+    # The kernel limits the size of a variable in the environment.
+    if [ "${#expanded}" -lt 60000 ]; then expanded="$expanded=/"; else expanded=''; fi
 }
 
 # list_sites: prints a line for each name and `listen` of each server, in the order of nginx. Tabs separate the name,

@@ -128,8 +128,12 @@ can_read() { # PATH
 
 # These files are neither scripts nor hidden, and their names need no escapes.
 list_static_files() { # FOLDER
-    cd "$1" && timeout 3 find . -maxdepth 3 -name '.?*' -prune -o -type f -size +0 -size -1000k -print |
-        LC_ALL=C sed -nE 's/^\.\/([A-Za-z0-9._/-]+\.(css|html|svg|png|jpe?g|gif|webp|ico|woff2))$/\1/p' | head -n 3
+    cd "$1" || return
+    set -- -name '*.css'
+    for ending in html svg png jpg jpeg gif webp ico woff2; do set -- "$@" -o -name "*.$ending"; done
+
+    LC_ALL=C timeout 3 find . -maxdepth 3 -name '.?*' -prune -o \( "$@" \) ! -path '*[!A-Za-z0-9._/-]*' \
+        -type f -size +0 -size -1000k -print | for _ in 1 2 3; do read -r name && printf '%s\n' "${name#./}"; done
 }
 
 # Requests from the node itself pass every firewall, so the rules of the module `firewall` are read instead.

@@ -1,9 +1,16 @@
 # shellcheck shell=sh disable=SC2154
 # Prints the sites made by hand that answer for unknown names only because they come first, and that a new site would
 # come before. `pairs` has the sites of the data as PATH,PORT, and `gone` the files that it removes.
+has_listen() { # PORT
+    while IFS= read -r line || [ -n "$line" ]; do
+        case $line in *"listen $1 "* | *"listen $1;"*) return 0 ;; esac
+    done
+    return 1
+}
+
 new=''
 for pair in $pairs; do
-    grep -qs "listen ${pair##*,}[ ;]" "${pair%,*}" || new="$new $pair"
+    has_listen "${pair##*,}" 2>/dev/null <"${pair%,*}" || new="$new $pair"
 done
 [ -n "$new" ] || exit 0
 list_sites | LC_ALL=C awk -F '\t' -v new="$new" -v own=" $pairs " -v gone=" $gone " -v folder="$folder/" '

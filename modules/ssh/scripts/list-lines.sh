@@ -3,7 +3,14 @@
 # suil, and `marker` names its block. Tabs separate the FILE, the file of the line, its number, the condition of its
 # `Match` block or `-`, the name in lower case, and the value.
 list_lines() {
-    awk -v own="$own" -v marker="$marker" -v OFS='\t' '
+    # The shell expands the usual pattern, so that awk starts no shell for it.
+    drop_ins=''
+    for drop_in in /etc/ssh/sshd_config.d/*.conf; do
+        [ ! -f "$drop_in" ] || drop_ins="$drop_ins$drop_in
+"
+    done
+
+    drop_ins=$drop_ins awk -v own="$own" -v marker="$marker" -v OFS='\t' '
         function include(patterns, condition, depth, words, count, at, command, paths, found, path) {
             count = split(patterns, words, " ")
             for (at = 1; at <= count; at++) {
@@ -11,7 +18,8 @@ list_lines() {
                 command = command " " (words[at] ~ /^\// ? "" : "/etc/ssh/") words[at]
             }
             command = "for path in" command "; do [ ! -f \"$path\" ] || printf \"%s\\n\" \"$path\"; done"
-            while ((command | getline path) > 0) paths[++found] = path
+            if (patterns == "/etc/ssh/sshd_config.d/*.conf") found = split(ENVIRON["drop_ins"], paths, "\n") - 1
+            else while ((command | getline path) > 0) paths[++found] = path
             close(command)
             for (at = 1; at <= found; at++) walk(paths[at], condition, depth + 1)
         }
