@@ -81,9 +81,9 @@ suil_leave() {
 		journal_mark reverted
 	fi
 	suil_owns || suil_locked=
-	set -- ${managed_notes:+"$managed_notes"} ${suil_locked:+"$suil_locked"}
-	[ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ] || set -- "$@" "$suil_folder"
-	[ $# = 0 ] || rm -rf -- "$@"
+	if [ ! -d "$suil_folder" ] || [ "$suil_folder" = "$suil_ended" ]; then suil_folder=''; fi
+	[ -z "${managed_notes:-}$suil_locked$suil_folder" ] ||
+		rm -rf -- ${managed_notes:+"$managed_notes"} ${suil_locked:+"$suil_locked"} ${suil_folder:+"$suil_folder"}
 	exit 0
 }
 
