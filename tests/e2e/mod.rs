@@ -76,6 +76,7 @@ mod sample_services;
 mod services_on_nodes;
 mod sites_on_nodes;
 mod sources_on_nodes;
+mod started_programs;
 mod sshd_options;
 mod stock_modules_on_nodes;
 mod storage_on_nodes;
