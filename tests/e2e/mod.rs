@@ -78,6 +78,7 @@ mod services_on_nodes;
 mod sites_on_nodes;
 mod sources_on_nodes;
 mod sshd_options;
+mod started_programs;
 mod stock_modules_on_nodes;
 mod storage_on_nodes;
 mod sudo_rules;
