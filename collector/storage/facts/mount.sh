@@ -1,19 +1,22 @@
-# shellcheck shell=sh disable=SC3013
-# (dash, bash and busybox have -ef.)
-# The mounts, the swap areas in use, and their lines in /etc/fstab. Needs common/facts.sh.
+# shellcheck shell=sh disable=SC3013,SC2154,SC2030,SC2031
+# (dash, bash and busybox have -ef. common/index.sh sets index_lines, and home_of sets home. Subshells keep their own variables.)
+# The mounts, the swap areas in use, and their lines in /etc/fstab. Needs common/facts.sh and common/index.sh.
 
 # ID WORD HOW SOURCE PATH: what is mounted on PATH now (`now`, `root`), whether that is SOURCE (`same`: yes, no or empty), and
 # the line of /etc/fstab (`saved`), which writes PATH as WORD. HOW: `bind`: SOURCE is a path; `device`: SOURCE is a block
 # device, or a file that a loop device shows; `-`: SOURCE is not compared here. `hides`: the first names in PATH that
 # a new mount would hide. `login`: yes if the login user's keys are below PATH. `refused`: why the kernel refuses `saved`.
-facts_mount() {
-    # shellcheck disable=SC2154 # home_of sets it
+facts_mount() (
     mount_home=$(home_of "${SUDO_USER:-${DOAS_USER:-root}}" 2>/dev/null && cd -P -- "$home" 2>/dev/null && pwd) || mount_home=
+    mount_index_tables
     while [ $# -ge 5 ]; do
         facts_id=$1 facts_name=$2 facts_kind=$3 facts_source=$4 facts_file=$5
         shift 5
         facts_same='' mount_names='' mount_said='' mount_login=no
-        mount_saved "$facts_name"
+        index_find fstab "$facts_name"
+        mount_find_saved "$facts_name" <<END
+$index_lines
+END
         mount_at "$facts_file" "$facts_name" || [ "$facts_source" -ef "$facts_file" ] || mount_content "$facts_file"
         case $mount_home/.ssh/ in "${mount_real%/}"/*) mount_login=yes ;; esac
         case $facts_value:$facts_kind in
@@ -28,16 +31,36 @@ facts_mount() {
         fact "$facts_id" "now=$facts_value" "root=$facts_root" "same=$facts_same" "saved=$facts_found" \
             "hides=$mount_names" "login=$mount_login" "refused=$mount_said"
     done
+)
+
+# mount_index_tables: reads the table of mounts and /etc/fstab once. Only for a subshell in which neither changes.
+mount_index_tables() {
+    mount_is_indexed=yes
+    while read -r mount_id mount_parent facts_number facts_there facts_word facts_rest; do
+        index_add mounted "$facts_word" "$mount_id $mount_parent $facts_number $facts_there $facts_word $facts_rest"
+    done <"${mount_table:-/proc/self/mountinfo}"
+
+    [ -r /etc/fstab ] || return 0
+    while read -r facts_there facts_word facts_rest || [ -n "$facts_there" ]; do
+        case $facts_there in '' | '#'*) continue ;; esac
+        index_add fstab "$facts_word" "$facts_there $facts_word $facts_rest"
+        case $facts_word in */) index_add fstab "${facts_word%/}" "$facts_there $facts_word $facts_rest" ;; esac
+    done </etc/fstab
 }
 
 # mount_saved WORD: sets facts_found to the line of /etc/fstab for the folder WORD.
 mount_saved() {
     facts_found=
-    [ -r /etc/fstab ] || return 0
+    [ ! -r /etc/fstab ] || mount_find_saved "$1" </etc/fstab
+}
+
+# mount_find_saved WORD: the same for the lines on stdin.
+mount_find_saved() {
+    facts_found=
     while read -r facts_there facts_word facts_rest || [ -n "$facts_there" ]; do
         case $facts_there in '' | '#'*) continue ;; esac
         case $facts_word in "$1" | "$1/") facts_found="$facts_there $1 $facts_rest" ;; esac
-    done </etc/fstab
+    done
 }
 
 # mount_at PATH [WORD]: true if something is mounted on PATH. Sets the variables of mount_find, and mount_real to the
@@ -56,13 +79,17 @@ mount_at() {
 # options of the filesystem) to those of the mount on WORD. facts_value is empty if it has none, or if another mount hides it.
 mount_find() {
     facts_value='' facts_root='' facts_from='' facts_device='' mount_look=$1 mount_ids=' '
+    mount_select_lines "$1"
     set --
     while read -r mount_id mount_parent facts_number facts_there facts_word facts_rest; do
+        [ -n "$facts_word" ] || continue
         case $mount_look/ in "$facts_word"/*) ;; *) continue ;; esac
         [ "$mount_id" != "$mount_parent" ] || mount_parent=none
         mount_ids="$mount_ids$mount_id "
         set -- "$@" "$mount_parent ${#facts_word} $mount_id $facts_number $facts_there $facts_rest"
-    done <"${mount_table:-/proc/self/mountinfo}"
+    done <<END
+$mount_selected
+END
     # The order of the table says nothing. Like the kernel, this goes from each mount to its child with the shortest path.
     mount_id='' mount_top=''
     while :; do
@@ -85,6 +112,21 @@ mount_find() {
     facts_type=${facts_rest%% *} facts_rest=${facts_rest#* }
     facts_from=${facts_rest%% *} facts_super=${facts_rest#* }
     facts_value="$facts_from $mount_look $facts_type $facts_options"
+}
+
+# mount_select_lines WORD: sets mount_selected to the lines of the table for WORD and the folders above it, and maybe a few others.
+# The shell would read the whole table byte by byte.
+mount_select_lines() {
+    mount_above=$1 mount_selected=''
+    set --
+    while [ -n "$mount_above" ]; do
+        set -- "$@" -e " $mount_above "
+        index_find mounted "$mount_above"
+        mount_selected=$mount_selected$index_lines
+        case $mount_above in */*) mount_above=${mount_above%/*} ;; *) break ;; esac
+    done
+    [ -z "${mount_is_indexed:-}" ] && [ $# -gt 0 ] || return 0
+    mount_selected=$(grep -F "$@" -- "${mount_table:-/proc/self/mountinfo}") || [ $? = 1 ]
 }
 
 # mount_content PATH: sets mount_names to the first names in this folder.
