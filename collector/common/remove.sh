@@ -103,8 +103,10 @@ fact_mounts() {
 # facts_leaving_home ID USER NEW…: the same for the home of a local user, unless it is NEW already. `shared` is the output
 # of home_sharing.
 facts_leaving_home() {
+    local home_is_indexed=''
     while [ $# -ge 3 ]; do
         if known_line /etc/passwd "$2" && home_from_fields "$known_line" && [ "$home" != "$3" ] && home_trim; then
+            [ -n "$home_is_indexed" ] || home_index_homes
             fact_mounts "$1" "$home" "shared=$(home_sharing "$2")"
         else
             fact "$1" mounts=
@@ -119,6 +121,28 @@ home_trim() {
     case $home in /*) [ -e "$home" ] ;; *) return 1 ;; esac
 }
 
+# home_list_homes: prints `USER:HOME` for each local user. `read` would need a system call for each byte.
+home_list_homes() {
+    cut -d : -f 1,6 /etc/passwd
+}
+
+# home_index_homes: adds each of these lines to the table `homes_in`, under the real path of the home and under each folder above it.
+home_index_homes() {
+    local IFS="$lib_newline" home_line home_path
+    set -f
+    for home_line in $(home_list_homes); do
+        home_path=${home_line#*:}
+        cd -P -- "/${home_path#/}" 2>/dev/null || continue
+        home_path=${PWD%/}/
+        while [ -n "$home_path" ]; do
+            home_path=${home_path%/*}
+            index_add homes_in "$home_path" "$home_line"
+        done
+    done
+    set +f
+    cd / && home_is_indexed=yes
+}
+
 # home_sharing USER: after home_of, prints why the home folder is not that of USER alone.
 home_sharing() (
     if [ "$(stat -L -c %u -- "$home")" != "$uid" ]; then
@@ -129,9 +153,8 @@ home_sharing() (
     home_real=${PWD%/}
     set -f
     IFS=$lib_newline
-    # `read` would need a system call for each byte.
-    # shellcheck disable=SC2013
-    for home_line in $(cut -d : -f 1,6 /etc/passwd); do
+    if [ -n "${home_is_indexed:-}" ]; then index_find homes_in "$home_real"; else index_lines=$(home_list_homes); fi
+    for home_line in $index_lines; do
         home_other=${home_line%%:*} home_path=${home_line#*:}
         if [ "$home_other" = "$1" ] || ! cd -P -- "/${home_path#/}" 2>/dev/null; then continue; fi
         case $PWD/ in "$home_real"/*) printf '%s\n' "$home contains the home of $home_other" && break ;; esac
