@@ -63,29 +63,38 @@ END
 # state_compare TYPE KEY FILE [NAMES]: sets state_now, state_wanted and state_changes for the lines of NAMES, or for all.
 state_compare() {
     state_now=$("state_read_$1" "$2") && journal_find "$3" && state_before=$(cat -- "$journal_file") || return 1
-    state_names=${4:+$lib_newline$4$lib_newline} state_wanted='' state_changes=''
+    state_wanted='' state_changes='' state_names=${4:-}
+
+    # A group has a line for each member. A table cannot be emptied, so each comparison has its own.
+    state_table=$((${state_table:-0} + 1))
+    index_add_lines "names$state_table" "$fact_tab" "$state_names"
+    index_add_lines "before$state_table" "$fact_tab" "$state_before"
+    index_add_lines "now$state_table" "$fact_tab" "$state_now"
     state_for_each "$state_before" state_add_earlier && state_for_each "$state_now" state_add_present
 }
 
 state_is_chosen() {
     case $1 in stays | '?'*) return 1 ;; esac
-    case ${state_names:-$lib_newline$1$lib_newline} in *"$lib_newline$1$lib_newline"*) ;; *) return 1 ;; esac
+    [ -z "$state_names" ] || state_has_line names "$1" "$lib_newline"
+}
+
+# state_has_line names|before|now NAME TEXT: true if a line of this table of state_compare begins with NAME and TEXT.
+state_has_line() {
+    index_find "$1$state_table" "$2"
+    case $lib_newline$index_lines in *"$lib_newline$2$3"*) ;; *) return 1 ;; esac
 }
 
 state_add_earlier() {
     state_is_chosen "$1" || return 0
     state_wanted=$state_wanted$1$fact_tab$2$lib_newline
-    case $lib_newline$state_now$lib_newline in
-    *"$lib_newline$1$fact_tab$2$lib_newline"*) ;;
-    *) state_changes=$state_changes$1$fact_tab$2$lib_newline ;;
-    esac
+    state_has_line now "$1" "$fact_tab$2$lib_newline" || state_changes=$state_changes$1$fact_tab$2$lib_newline
 }
 
 state_add_present() {
     if ! state_is_chosen "$1"; then
         state_wanted=$state_wanted$1$fact_tab$2$lib_newline
     else
-        case $lib_newline$state_before in *"$lib_newline$1$fact_tab"*) ;; *) state_changes=$state_changes$1$fact_tab$lib_newline ;; esac
+        state_has_line before "$1" "$fact_tab" || state_changes=$state_changes$1$fact_tab$lib_newline
     fi
 }
 
