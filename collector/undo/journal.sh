@@ -123,8 +123,11 @@ journal_unescape() {
 
 # journal_choose_name: sets journal_name to a file name that the run has not used.
 journal_choose_name() {
-    journal_count=0
-    while journal_name=$journal_step-$journal_count && journal_find "$journal_name"; do journal_count=$((journal_count + 1)); done
+    # One operation may save hundreds of things, so the search continues at its last name.
+    [ "${journal_named_step:-}" = "step $journal_step" ] || journal_named_step="step $journal_step" journal_name_number=0
+    while journal_name=$journal_step-$journal_name_number && journal_find "$journal_name"; do
+        journal_name_number=$((journal_name_number + 1))
+    done
 }
 
 # journal_find NAME: sets journal_file to the path of a file of this run, or of the run in journal_source.
