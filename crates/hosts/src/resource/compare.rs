@@ -1,7 +1,9 @@
 //! Compares all resources of a module with the facts of a node, in order, and returns the changes. The changes of several
-//! packages are joined into a transaction, which is one call of the package tool. Many edits of one file are joined too.
+//! packages are joined into a transaction, which is one call of the package tool. Many edits of one file are joined too,
+//! and so are many kernel parameters.
 
 use crate::resource::files::joined_edits::{JoinedEdits, SeriesStart, divide_into_series, take_series_start};
+use crate::resource::machine::joined_sysctls::join_sysctl_changes;
 use crate::resource::packages::package::{adds_repository, to_package_id};
 use crate::resource::packages::package_source;
 use crate::resource::shared::changes::obstacle::ask_for_accounts;
@@ -67,7 +69,7 @@ pub fn plan_changes(
 
     let ChangePlanner { expected, planned, problems, .. } = planner;
     effects.expected = expected;
-    if problems.is_empty() { Ok(planned.changes) } else { Err(problems) }
+    if problems.is_empty() { Ok(join_sysctl_changes(planned.changes, resources)) } else { Err(problems) }
 }
 
 struct ChangePlanner<'a> {
