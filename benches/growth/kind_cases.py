@@ -38,6 +38,13 @@ def multiply(key: str, build_attributes: Callable[[int], Data]) -> Callable[[ran
     return lambda numbers: {key.replace("#", str(n)): build_attributes(n) for n in numbers}
 
 
+def multiply_settings(numbers: range) -> Data:
+    """Half of them have keys of their own, and the others have the same key in sections of their own."""
+    middle = len(numbers) // 2
+    labels = [f"grown{n}" for n in numbers[:middle]] + [f"[grown{n}] port" for n in numbers[middle:]]
+    return {f"setting /srv/g/f: {label}": {"value": "1"} for label in labels}
+
+
 def beside_one_file(build_config: Callable[[range], Data]) -> Callable[[range], Data]:
     """For the kinds that act only if something else changes."""
     return lambda numbers: {"file /srv/g/cause": {"content": f"{bool(numbers)}\n"}} | build_config(numbers)
@@ -50,7 +57,7 @@ KIND_CASES = [
     Case("link", multiply("link /srv/g/grown#", lambda _: {"target": "/etc/hosts"}), "ls"),
     Case("line", multiply("line /srv/g/f: grown#", lambda _: {}), "cat f", before="echo first >f"),
     Case("block", multiply("block /srv/g/f: grown#", lambda _: {"content": "one\n"}), "cat f", before="echo first >f"),
-    Case("setting", multiply("setting /srv/g/f: grown#", lambda _: {"value": "1"}), "cat f", before="echo a=1 >f"),
+    Case("setting", multiply_settings, "cat f", before="echo a=1 >f"),
     Case(
         "replace",
         multiply("replace /srv/g/f: old#", lambda n: {"text": f"grown{n}"}),

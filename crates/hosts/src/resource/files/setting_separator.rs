@@ -2,6 +2,7 @@
 
 use super::line_search::{find_differing_lines, find_lines_with};
 use std::cell::RefCell;
+use std::collections::HashMap;
 
 /// The value of the attribute `separator` that lets suil choose.
 pub const AUTOMATIC: &str = "auto";
@@ -22,19 +23,30 @@ pub fn is_read_by_shell(path: &str) -> bool {
 
 /// Returns the separator with the most votes. A file with `[sections]` never has a blank separator.
 pub fn find_separator(content: &[u8], key: &str, comment: &str, has_sections: bool) -> &'static str {
+    let candidates = SEPARATORS.into_iter().zip(count_votes(content, key, comment).0);
+    let allowed = candidates.filter(|(separator, _)| !has_sections || *separator != " ");
+    // `max_by_key` returns the last of equal items, so the reversal lets the earlier separator win a tie.
+    allowed.rev().max_by_key(|(_, count)| *count).map_or(SEPARATORS[0], |(separator, _)| separator)
+}
+
+fn count_votes(content: &[u8], key: &str, comment: &str) -> Votes {
+    /// A key with more lines, such as one that each section has, gets a running count of its own.
+    const MOST_LINES: usize = 32;
+
+    let own_lines = Vec::from_iter(find_lines_with(content, key.as_bytes()).take(MOST_LINES + 1));
+    if own_lines.len() > MOST_LINES {
+        return update_recent_votes(content, Some(key), comment);
+    }
+
     // Only the lines with the key vote differently from one setting to the next.
-    let mut votes = count_general_votes(content, comment);
-    for line in find_lines_with(content, key.as_bytes()) {
+    let mut votes = update_recent_votes(content, None, comment);
+    for line in own_lines {
         votes.replace(
             Votes::count(&content[line.clone()], None, comment),
             Votes::count(&content[line], Some(key), comment),
         );
     }
-
-    let candidates = SEPARATORS.into_iter().zip(votes.0);
-    let allowed = candidates.filter(|(separator, _)| !has_sections || *separator != " ");
-    // `max_by_key` returns the last of equal items, so the reversal lets the earlier separator win a tie.
-    allowed.rev().max_by_key(|(_, count)| *count).map_or(SEPARATORS[0], |(separator, _)| separator)
+    votes
 }
 
 /// For each of the [`SEPARATORS`].
@@ -78,15 +90,21 @@ struct CountedText {
     votes: Votes,
 }
 
-/// The votes of all lines for a key that the file lacks. Each setting of a file finds almost the same text as the one before it, so
-/// only the lines that differ from a recent text are counted.
-fn count_general_votes(content: &[u8], comment: &str) -> Votes {
+/// The votes of all lines for `key`, or for a key that the file lacks. Each setting of a file finds almost the same text as the one
+/// before it, so only the lines that differ from a recent text are counted.
+fn update_recent_votes(content: &[u8], key: Option<&str>, comment: &str) -> Votes {
     /// A plan looks at a file before its edits, between them, and after them.
     const MOST_TEXTS: usize = 4;
     const MOST_DIFFERING_BYTES: usize = 512;
-    thread_local!(static RECENT: RefCell<Vec<CountedText>> = const { RefCell::new(Vec::new()) });
+    const MOST_KEYS: usize = 16;
+    thread_local!(static RECENT: RefCell<HashMap<Option<String>, Vec<CountedText>>> = RefCell::default());
 
-    RECENT.with_borrow_mut(|recent| {
+    RECENT.with_borrow_mut(|recent_by_key| {
+        if recent_by_key.len() > MOST_KEYS {
+            recent_by_key.retain(|key, _| key.is_none());
+        }
+        let recent = recent_by_key.entry(key.map(str::to_owned)).or_default();
+
         let compare = |(position, known): (usize, &CountedText)| {
             let [old, new] = find_differing_lines(&known.content, content);
             (known.comment == comment && old.len() + new.len() <= MOST_DIFFERING_BYTES).then_some((position, old, new))
@@ -95,10 +113,10 @@ fn count_general_votes(content: &[u8], comment: &str) -> Votes {
         let votes = match recent.iter().enumerate().find_map(compare) {
             Some((position, old, new)) => {
                 let CountedText { content: known, mut votes, .. } = recent.remove(position);
-                votes.replace(Votes::count(&known[old], None, comment), Votes::count(&content[new], None, comment));
+                votes.replace(Votes::count(&known[old], key, comment), Votes::count(&content[new], key, comment));
                 votes
             }
-            None => Votes::count(content, None, comment),
+            None => Votes::count(content, key, comment),
         };
 
         recent.insert(0, CountedText { content: content.to_vec(), comment: comment.to_owned(), votes });
