@@ -45,6 +45,40 @@ known_index_group() {
     IFS=$fact_newline
 }
 
+# known_find_missing passwd|group WORDS ID NAME…: for requests of this number of words. Asks once for all names that are not local.
+# If no directory service has any of them, as before a first apply, known_is_missing is true for each.
+known_find_missing() {
+    local known_database="$1" known_step="$2" known_names='' known_count=0 known_answer known_status=0
+    shift 2
+    while [ $# -ge "$known_step" ]; do
+        case $2 in '' | -* | *[!a-zA-Z0-9_.-]*) ;; *)
+            if ! known_line "/etc/$known_database" "$2" && ! known_is_missing "$known_database" "$2"; then
+                known_names="$known_names $2" known_count=$((known_count + 1))
+            fi
+            ;;
+        esac
+        shift "$known_step"
+    done
+    [ "$known_count" -ge 2 ] && need getent || return 0
+
+    # The getent of musl stops at the first missing name. The line of root shows that all names were looked up.
+    # shellcheck disable=SC2086 # plain names
+    known_answer=$(getent "$known_database" $known_names root 2>/dev/null) || known_status=$?
+    case $known_status:$known_answer in *"$fact_newline"*) return 0 ;; 2:root:*) ;; *) return 0 ;; esac
+    for known_word in $known_names; do index_add "missing_$known_database" "$known_word" "$known_word:"; done
+}
+
+# known_is_missing passwd|group NAME
+known_is_missing() {
+    index_get "missing_$1" "$2"
+}
+
+# known_home_of USER: as home_of, but without a program for a user whom known_find_missing has not found.
+known_home_of() {
+    ! known_is_missing passwd "$1" || return 2
+    home_of "$1"
+}
+
 # Sets known_lines to the lines of the files, each with `PATH:` before it. Without the lines of /etc/shadow that have a
 # hash, since no secret stays in the shell. No other line has five numbers or empty fields between six colons.
 known_read() {

@@ -5,6 +5,7 @@
 # ID NAME HOME SHELL: an account in the local files, or else in a directory service that getent can read. HOME and SHELL
 # are the desired values, or empty.
 facts_user() {
+    known_find_missing passwd 4 "$@"
     while [ $# -ge 4 ]; do
         facts_id=$1 facts_name=$2 facts_there=$3 facts_file=$4
         shift 4
@@ -42,10 +43,11 @@ facts_passwd() {
 
 # ID NAME: whether the user exists, in the local files or in a directory service.
 facts_account() {
+    known_find_missing passwd 2 "$@"
     while [ $# -ge 2 ]; do
         facts_value=missing
         ! known_line /etc/passwd "$2" || facts_value=present
-        if [ "$facts_value" = missing ]; then
+        if [ "$facts_value" = missing ] && ! known_is_missing passwd "$2"; then
             passwd_of "$2" >/dev/null 2>&1 && facts_status=0 || facts_status=$?
             case $facts_status in 0) facts_value=present ;; 2) ;; *) facts_value=unsure ;; esac
         fi
@@ -209,7 +211,7 @@ facts_user_absent() {
 }
 
 facts_user_directory() {
-    if ! command -v getent >/dev/null 2>&1; then
+    if ! need getent || known_is_missing passwd "$facts_name"; then
         facts_user_absent
         return
     fi
@@ -233,6 +235,7 @@ facts_user_directory() {
 
 # ID NAME: a group in the local files, or else in a directory service that getent can read.
 facts_group() {
+    known_find_missing group 2 "$@"
     while [ $# -ge 2 ]; do
         facts_id=$1 facts_name=$2
         shift 2
@@ -241,7 +244,7 @@ facts_group() {
             facts_source=files facts_gid=${known_line#*:} facts_members=${known_line##*:}
             facts_gid=${facts_gid%%:*}
         fi
-        if [ -z "$facts_source" ] && command -v getent >/dev/null 2>&1; then
+        if [ -z "$facts_source" ] && need getent && ! known_is_missing group "$facts_name"; then
             facts_line=$(getent group "$facts_name" 2>&1)
             case $? in
                 0)

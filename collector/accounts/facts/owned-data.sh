@@ -8,7 +8,7 @@ facts_owned_data() {
     while [ $# -ge 3 ]; do
         uid=1000 home=''
         if [ "$2" = user ]; then
-            home_of "$3" || :
+            fact_find_read_home "$3" || home_of "$3" || :
         elif known_line /etc/group "$3"; then
             uid=${known_line#*:} uid=${uid%%:*}
         fi
