@@ -83,10 +83,11 @@ facts_tool() {
 # facts_authorized_keys ID USER…: account (present, missing), home, and the content of ~/.ssh/authorized_keys.
 # `key_files`, if sshd may read others: see sshd_list_key_files. `unsafe`: see sshd_find_unsafe_path.
 facts_authorized_keys() {
+    known_find_missing passwd 2 "$@"
     fact_at=0 fact_all='' fact_count=0
     for fact_word; do
         fact_at=$((fact_at + 1))
-        if [ "$((fact_at % 2))" = 0 ] && ! known_line /etc/passwd "$fact_word"; then
+        if [ "$((fact_at % 2))" = 0 ] && ! known_line /etc/passwd "$fact_word" && ! known_is_missing passwd "$fact_word"; then
             fact_all="$fact_all \"\${$fact_at}\"" fact_count=$((fact_count + 1))
         fi
     done
@@ -99,7 +100,7 @@ facts_authorized_keys() {
     ! sshd_has_key_files || fact_has_key_files=yes
     fact_stat_keys "$@"
     while [ $# -ge 2 ]; do
-        { fact_find_read_home "$2" || home_of "$2"; } && fact_status=0 || fact_status=$?
+        { fact_find_read_home "$2" || known_home_of "$2"; } && fact_status=0 || fact_status=$?
         if [ "$fact_status" = 0 ]; then
             fact_path=$home/.ssh/authorized_keys
             if [ -e "$fact_path" ] && [ ! -r "$fact_path" ]; then
