@@ -1,4 +1,5 @@
-# shellcheck shell=sh
+# shellcheck shell=sh disable=SC2154
+# (common/index.sh sets index_value, and accounts/facts/account-files.sh sets known_line.)
 # The rights that a new user would get from the group with the user's name.
 
 # skip_silent_dns: each call of sudo looks up the name of the node. If no name server answers, it would wait, and learn nothing.
@@ -7,45 +8,69 @@ skip_silent_dns() {
     timeout 2 getent ahosts "$(uname -n)" >/dev/null 2>&1 || [ $? != 124 ] || export RES_OPTIONS=attempts:0
 }
 
-# report_group_rights NAME: answers if that group gives root, or any rule of sudo. The package of a program such as
+# report_group_rights NAME…: answers for each of these groups that gives root, or any rule of sudo. The package of a program such as
 # Docker takes over an existing group, so that name is dangerous before the installation too.
 report_group_rights() {
-    local rights_gid rights_reason rights_rule
-    rights_gid=$(awk -F: -v name="$1" '$1 == name { print $3; exit }' /etc/group)
-
-    case $1:$rights_gid in
-        docker:* | lxd:* | incus-admin:* | libvirt:*) rights_reason="its members can become root if ${1%-admin} is installed" ;;
-        disk:?*) rights_reason='its members can write to all disks' ;;
-        shadow:?*) rights_reason='its members can read the password hashes' ;;
-        sudo:?* | wheel:?*) rights_reason='its members are the administrators' ;;
-        *) rights_reason='' ;;
-    esac
-
+    local rights_name rights_gid rights_reason rights_rule
+    known_index
     # A rule also applies to a group that useradd has yet to create.
-    if [ -z "$rights_reason" ]; then
-        rights_rule=$(ask_sudo_about_group "$1" "$rights_gid") || rights_rule=$(find_sudo_rule_of_group "$1")
-        rights_reason=${rights_rule:+"sudo allows its members \`$rights_rule\`"}
-    fi
-    [ -z "$rights_reason" ] || suil_answer group_rights "group=$1" "text=$rights_reason"
+    index_add_lines group_rule : "$(ask_sudo_about_groups "$@")"
+
+    for rights_name; do
+        find_local_gid "$rights_name"
+        case $rights_name:$rights_gid in
+            docker:* | lxd:* | incus-admin:* | libvirt:*) rights_reason="its members can become root if ${rights_name%-admin} is installed" ;;
+            disk:?*) rights_reason='its members can write to all disks' ;;
+            shadow:?*) rights_reason='its members can read the password hashes' ;;
+            sudo:?* | wheel:?*) rights_reason='its members are the administrators' ;;
+            *)
+                if index_get group_rule "$rights_name"; then rights_rule=$index_value; else rights_rule=$(find_sudo_rule_of_group "$rights_name"); fi
+                rights_reason=${rights_rule:+"sudo allows its members \`$rights_rule\`"}
+                ;;
+        esac
+        [ -z "$rights_reason" ] || suil_answer group_rights "group=$rights_name" "text=$rights_reason"
+    done
 }
 
-# ask_sudo_about_group NAME GID: prints the first rule that a user gains with this group. sudo answers only for users who exist, so
-# it gets two of them in a private view of the account files. Fails if that is not possible.
-ask_sudo_about_group() (
-    need sudo && need unshare && rights_folder=$(mktemp -d) && cd "$rights_folder" || exit 1
-    trap 'rm -f passwd group other member; cd /; rmdir "$rights_folder"' EXIT
+# find_local_gid NAME: sets rights_gid; empty if /etc/group lacks the group.
+find_local_gid() {
+    known_line /etc/group "$1" || :
+    rights_gid=${known_line#*:} rights_gid=${rights_gid%%:*}
+}
 
-    rights_gid=${2:-2147480001}
-    { cat /etc/passwd && printf '%s:*:%s:%s::/:/bin/sh\n' suil-member 2147480001 "$rights_gid" suil-other 2147480002 2147480002; } >passwd
-    { cat /etc/group && { [ -n "$2" ] || printf '%s:x:%s:\n' "$1" "$rights_gid"; }; } >group
+# ask_sudo_about_groups NAME…: prints `NAME:RULE` with the first rule that a user gains with the group, or without a rule. It leaves out the
+# groups about which sudo cannot be asked. sudo answers only for users who exist, so it gets a private view of the account files,
+# with one member of each group and one other user.
+ask_sudo_about_groups() (
+    need sudo && need unshare && rights_folder=$(mktemp -d) && cd "$rights_folder" || exit 1
+    trap 'rm -f passwd group answers; cd /; rmdir "$rights_folder"' EXIT
+
+    rights_count=0 rights_number=2147000000 rights_user='%s:*:%s:%s::/:/bin/sh\n'
+    # shellcheck disable=SC2059 # a format
+    {
+        with_ends cat /etc/passwd && with_ends cat /etc/group >&3 && printf "$rights_user" suil-other "$rights_number" "$rights_number" || exit 1
+        for rights_name; do
+            rights_count=$((rights_count + 1)) rights_number=$((rights_number + 1))
+            find_local_gid "$rights_name"
+            [ -n "$rights_gid" ] || printf '%s:x:%s:\n' "$rights_name" "$rights_number" >&3 || exit 1
+            printf "$rights_user" "suil-member-$rights_count" "$rights_number" "${rights_gid:-$rights_number}" || exit 1
+        done
+    } >passwd 3>group
     chmod 644 passwd group
 
+    # shellcheck disable=SC2016 # for the other shell
     unshare -m sh -ec 'mount -n --make-rprivate /; mount -n --bind passwd /etc/passwd; mount -n --bind group /etc/group
-        sudo -n -l -U suil-member >member || :
-        sudo -n -l -U suil-other >other || :' 2>/dev/null || exit 1
-    grep -q suil-member member || exit 1
+        sudo -n -l -U suil-other || :
+        count=0
+        for name; do printf "\n@%s\n" "$name"; count=$((count + 1)); sudo -n -l -U "suil-member-$count" || :; done' sh "$@" >answers 2>/dev/null || exit 1
 
-    awk 'FILENAME == "other" { common[$0] = 1; next } /^[ \t]+\(/ && !($0 in common) { $1 = $1; print; exit }' other member
+    awk '
+        function report() { if (is_answered) print name ":" rule }
+        /^@/ { report(); name = substr($0, 2); rule = ""; is_answered = 0; next }
+        name == "" { common[$0] = 1; next }
+        /suil-member/ { is_answered = 1 }
+        rule == "" && /^[ \t]+\(/ && !($0 in common) { $1 = $1; rule = $0 }
+        END { report() }' answers
 )
 
 # find_sudo_rule_of_group NAME: prints the first line of the usual files that names the group.

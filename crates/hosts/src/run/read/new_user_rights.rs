@@ -20,8 +20,7 @@ pub(crate) async fn find_accidental_groups(
         return Ok(Vec::new());
     }
 
-    let questions: String = users.iter().map(|user| format!("report_group_rights {}\n", shell::quote(user))).collect();
-    let script = format!("skip_silent_dns\n{questions}");
+    let script = format!("skip_silent_dns\nreport_group_rights {}\n", shell::join(users));
     let output = session.run("asking sudo about the groups of new users", &script, LIMIT).await?;
 
     let to_group = |answer| match answer {
