@@ -11,10 +11,14 @@ done
 timeout 2 getent ahosts "$(uname -n)" >/dev/null 2>&1 || [ $? != 124 ] || export RES_OPTIONS=attempts:0
 
 may_become_root() {
+    # Most users have no rule at all, and one call shows that.
+    rules=$(sudo -n -l -U "$1" 2>/dev/null) || :
+    case $rules in "User $1 is not allowed to run sudo"*) return 1 ;; esac
+
     sudo -n -l -U "$1" /bin/sh >/dev/null 2>&1 || sudo -n -l -U "$1" /usr/bin/env >/dev/null 2>&1 || return 1
 
     # openSUSE allows everything to all users who know the password of root.
-    sudo -n -l -U "$1" 2>/dev/null | awk '
+    printf '%s\n' "$rules" | awk '
         /(^|[ ,])(target|root)pw/ { needs_root_password = 1 }
         /!(target|root)pw|NOPASSWD: ALL/ { is_exempt = 1 }
         END { exit needs_root_password && !is_exempt }'
