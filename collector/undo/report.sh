@@ -137,7 +137,14 @@ journal_report() (
 journal_hide_secrets() {
     while IFS= read -r journal_line; do
         case $journal_line in
-        '!'*) printf '%s\t%s\n' "${journal_line%%"$fact_tab"*}" "$(printf %s "$suil_name$journal_line" | sha256sum)" ;;
+        '!'*)
+            # Most such lines are equal in all accounts, and after the run and now.
+            if ! index_get digest "$journal_line"; then
+                index_value=$(printf %s "$suil_name$journal_line" | sha256sum)
+                index_add digest "$journal_line" "$journal_line:$index_value"
+            fi
+            printf '%s\t%s\n' "${journal_line%%"$fact_tab"*}" "$index_value"
+            ;;
         *) printf '%s\n' "$journal_line" ;;
         esac
     done

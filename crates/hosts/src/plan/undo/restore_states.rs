@@ -118,11 +118,10 @@ impl<'a> UndoPlanner<'a> {
     /// A uid or gid that returns may belong to a newer account by now. The accounts of the same run give theirs back.
     fn check_numbers(&mut self, state: &StateHistory<'a>, thing: &str, names: &BTreeSet<&str>) {
         let Some(numbers) = self.report.now.find_state("numbers\t-") else { return };
-        let states = self.list_states();
-        let is_of_run = |owner: &&String| states.iter().any(|other| other.key == *owner);
         for name in ["uid", "gid"].into_iter().filter(|name| names.contains(name)) {
             let Some(number) = state.before.get(name) else { continue };
-            if let Some(owner) = numbers.get(&format!("{name} {number}")).filter(|owner| !is_of_run(owner)) {
+            let Some(owner) = numbers.get(&format!("{name} {number}")) else { continue };
+            if self.list_states().iter().all(|other| other.key != *owner) {
                 self.plan.conflicts.push(format!("{thing} had the {name} {number}, which now belongs to {owner}"));
             }
         }
