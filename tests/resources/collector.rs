@@ -8,6 +8,7 @@ mod file_actions;
 mod links_of_others;
 mod managed_list;
 mod many_accounts;
+mod many_resources;
 mod offered_versions;
 mod other_tools;
 mod other_users;
