@@ -30,6 +30,8 @@ EXCLUSIONS = {
 EXCLUDED_LISTS = {name: reason for reason, names in EXCLUSIONS.items() for name in names.split()}
 
 APP: Data = {"source": "app", "run": "./app"}
+# The nodes allow passwords, and suil refuses to change that unless the data says so.
+SSH: Data = {"password_login": False}
 PACKAGES_STAY = {"undo": "new packages stay"}
 
 
@@ -287,19 +289,19 @@ LIST_CASES = [
     ),
     Case(
         "ssh.allow_users",
-        lambda numbers: {"allow_users": ["root", *(f"grown{n}" for n in numbers)]},
+        lambda numbers: SSH | {"allow_users": ["root", *(f"grown{n}" for n in numbers)]},
         "sshd -T | grep allowusers",
         before="make_users",
     ),
     Case(
         "ssh.allow_groups",
-        lambda numbers: {"allow_groups": ["root", *(f"grown{n}" for n in numbers)]},
+        lambda numbers: SSH | {"allow_groups": ["root", *(f"grown{n}" for n in numbers)]},
         "sshd -T | grep allowgroups",
         before="make_groups",
     ),
     Case(
         "ssh.match",
-        as_mapping("match", "User grown#", lambda _: {"X11Forwarding": "no"}),
+        lambda numbers: SSH | {"match": {f"User grown{n}": {"X11Forwarding": "no"} for n in numbers}},
         "grep -rh ^Match /etc/ssh",
         before="make_users",
     ),
