@@ -26,8 +26,7 @@ fn apply(workspace: &FleetWorkspace, content: &str) {
 fn expect_programs(limits: RangeInclusive<usize>) {
     let listing = run_on_node(NODE, "/usr/bin/cat /var/programs; true >/var/programs");
     let programs = Vec::from_iter(listing.lines());
-    println!("{} programs: {programs:?}", programs.len());
-    assert!(limits.contains(&programs.len()), "expected {limits:?} programs");
+    assert!(limits.contains(&programs.len()), "expected {limits:?} programs, found {}: {programs:?}", programs.len());
 }
 
 /// The limits leave room for a slow machine, on which suil reads the facts once more.
