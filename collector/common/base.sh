@@ -62,10 +62,10 @@ with_ends() {
 }
 
 # passwd_of USER: prints the line of the account database. Status 2: there is no such user; others: unknown. Only getent
-# can read users of a directory service.
+# can read users of a directory service, and takes several users.
 passwd_of() {
     if need getent; then
-        getent passwd "$1"
+        getent passwd "$@"
         return
     fi
     while IFS= read -r passwd_line; do

@@ -63,7 +63,8 @@ known_find_missing() {
 
     # The getent of musl stops at the first missing name. The line of root shows that all names were looked up.
     # shellcheck disable=SC2086 # plain names
-    known_answer=$(getent "$known_database" $known_names root 2>/dev/null) || known_status=$?
+    set -- $known_names root
+    known_answer=$(if [ "$known_database" = passwd ]; then passwd_of "$@"; else getent group "$@"; fi 2>/dev/null) || known_status=$?
     case $known_status:$known_answer in *"$fact_newline"*) return 0 ;; 2:root:*) ;; *) return 0 ;; esac
     for known_word in $known_names; do index_add "missing_$known_database" "$known_word" "$known_word:"; done
 }

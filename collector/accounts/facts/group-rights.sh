@@ -45,15 +45,14 @@ ask_sudo_about_groups() (
     need sudo && need unshare && rights_folder=$(mktemp -d) && cd "$rights_folder" || exit 1
     trap 'rm -f passwd group answers; cd /; rmdir "$rights_folder"' EXIT
 
-    rights_count=0 rights_number=2147000000 rights_user='%s:*:%s:%s::/:/bin/sh\n'
-    # shellcheck disable=SC2059 # a format
+    rights_count=0 rights_number=2147000000
     {
-        with_ends cat /etc/passwd && with_ends cat /etc/group >&3 && printf "$rights_user" suil-other "$rights_number" "$rights_number" || exit 1
+        with_ends cat /etc/passwd && with_ends cat /etc/group >&3 && print_trial_user suil-other "$rights_number" "$rights_number" || exit 1
         for rights_name; do
             rights_count=$((rights_count + 1)) rights_number=$((rights_number + 1))
             find_local_gid "$rights_name"
             [ -n "$rights_gid" ] || printf '%s:x:%s:\n' "$rights_name" "$rights_number" >&3 || exit 1
-            printf "$rights_user" "suil-member-$rights_count" "$rights_number" "${rights_gid:-$rights_number}" || exit 1
+            print_trial_user "suil-member-$rights_count" "$rights_number" "${rights_gid:-$rights_number}" || exit 1
         done
     } >passwd 3>group
     chmod 644 passwd group
@@ -72,6 +71,11 @@ ask_sudo_about_groups() (
         rule == "" && /^[ \t]+\(/ && !($0 in common) { $1 = $1; rule = $0 }
         END { report() }' answers
 )
+
+# print_trial_user NAME UID GID
+print_trial_user() {
+    printf '%s:*:%s:%s::/:/bin/sh\n' "$@"
+}
 
 # find_sudo_rule_of_group NAME: prints the first line of the usual files that names the group.
 find_sudo_rule_of_group() {

@@ -2,8 +2,9 @@
 //! packages are joined into a transaction, which is one call of the package tool. Many edits of one file are joined too,
 //! and so are many kernel parameters.
 
+mod joined_sysctls;
+
 use crate::resource::files::joined_edits::{JoinedEdits, SeriesStart, divide_into_series, take_series_start};
-use crate::resource::machine::joined_sysctls::join_sysctl_changes;
 use crate::resource::packages::package::{adds_repository, to_package_id};
 use crate::resource::packages::package_source;
 use crate::resource::shared::changes::obstacle::ask_for_accounts;
@@ -14,6 +15,7 @@ use crate::resource::shared::{
     ReplacedFile, Resource, ResourceChange, ResourceId, find_kind, path,
 };
 use indexmap::IndexSet;
+use joined_sysctls::join_sysctl_changes;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};

@@ -1,7 +1,6 @@
 //! Settings of the machine and its kernel, and its restart.
 
 pub(super) mod hostname;
-pub(super) mod joined_sysctls;
 pub(super) mod kernel_module;
 pub(super) mod locale;
 pub mod reboot;

@@ -1,14 +1,14 @@
 //! Joins the changes of many kernel parameters into one change, so that the node saves their common file once.
 
-use super::sysctl;
-use crate::resource::compare::PlannedChange;
+use super::PlannedChange;
+use crate::resource::machine::sysctl;
 use crate::resource::shared::*;
 
 /// Fewer parameters stay operations of their own, which succeed or fail one by one.
 const FEWEST_JOINED: usize = 40;
 
 /// Replaces each long series of adjacent changes of parameters by one change.
-pub fn join_sysctl_changes(changes: Vec<PlannedChange>, resources: &[Arc<dyn Resource>]) -> Vec<PlannedChange> {
+pub(super) fn join_sysctl_changes(changes: Vec<PlannedChange>, resources: &[Arc<dyn Resource>]) -> Vec<PlannedChange> {
     let series = changes.chunk_by(|one, next| may_go_together(one, next, resources));
     let lengths = Vec::from_iter(series.map(<[PlannedChange]>::len));
 
