@@ -154,7 +154,7 @@ mod tests {
             "file /usr/sbin/policy-rc.d {content: x}",
             "file /etc/default/locale {content: x}",
             "file /etc/default/b {content: x}",
-            "command prepare {run: prepare}",
+            "command prepare {run: prepare, creates: /srv/prepared}",
             "service nftables {running: true}",
         ] {
             assert_eq!(list_installations(&[&["package a", between], &["package b"]]), "a | b", "{between}");
