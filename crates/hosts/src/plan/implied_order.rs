@@ -152,22 +152,10 @@ impl<'a> OrderedResources<'a> {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::resource::{add_absent_facts, build_resource};
-    use suil_base::core::PlainValue;
+    use crate::plan::module_input::build_new_node;
 
-    /// Orders modules of resources that are written `KIND NAME ATTRIBUTES`, on a node that has none of them.
     fn order(modules: &[&[&str]]) -> String {
-        let build = |text: &&str| {
-            let words: Vec<&str> = text.splitn(3, ' ').collect();
-            let attributes = PlainValue::from_yaml(words.get(2).unwrap_or(&"{}")).expect("yaml");
-            build_resource(words[0], words[1], &attributes, None, None).expect("built")
-        };
-        let to_input = |own: &&[&str]| ModuleInput { resources: own.iter().map(build).collect(), ..Default::default() };
-        let inputs: Vec<ModuleInput> = modules.iter().map(to_input).collect();
-
-        let mut facts = Facts { family: "debian".to_owned(), ..Facts::default() };
-        add_absent_facts(&mut facts, &Vec::from_iter(inputs.iter().flat_map(|input| input.resources.clone())));
-
+        let (inputs, facts) = build_new_node(modules);
         let inputs = move_used_resources_first(wait_for_packages(inputs, &facts), &facts);
         Vec::from_iter(inputs.iter().flat_map(|input| &input.resources).map(|one| one.id().to_string())).join(", ")
     }

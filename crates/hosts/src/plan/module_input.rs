@@ -63,3 +63,25 @@ pub(super) fn split_inputs(inputs: &[ModuleInput], entries: &[OrderEntry<'_>]) -
     };
     entries.chunk_by(|a, b| a.module == b.module).filter_map(build_input).collect()
 }
+
+/// Builds modules of resources that are written `KIND NAME ATTRIBUTES`, and the facts of a node that has none of them.
+#[cfg(test)]
+pub(super) fn build_new_node(modules: &[&[&str]]) -> (Vec<ModuleInput>, crate::resource::Facts) {
+    use crate::resource::{Facts, add_absent_facts, build_resource};
+
+    let build = |text: &&str| {
+        let words: Vec<&str> = text.splitn(3, ' ').collect();
+        let attributes = suil_base::core::PlainValue::from_yaml(words.get(2).unwrap_or(&"{}")).expect("yaml");
+        build_resource(words[0], words[1], &attributes, None, None).expect("built")
+    };
+    let to_input = |(number, own): (usize, &&[&str])| ModuleInput {
+        module: format!("m{number}"),
+        resources: own.iter().map(build).collect(),
+        ..Default::default()
+    };
+    let inputs: Vec<ModuleInput> = modules.iter().enumerate().map(to_input).collect();
+
+    let mut facts = Facts { family: "debian".to_owned(), ..Facts::default() };
+    add_absent_facts(&mut facts, &Vec::from_iter(inputs.iter().flat_map(|input| input.resources.clone())));
+    (inputs, facts)
+}

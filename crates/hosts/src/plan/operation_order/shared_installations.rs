@@ -112,27 +112,11 @@ fn changes_tool(step: &OperationDraft) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use crate::plan::module_input::ModuleInput;
+    use crate::plan::module_input::build_new_node;
     use crate::plan::operation_order::plan_node;
-    use crate::resource::{Facts, add_absent_facts, build_resource};
-    use suil_base::core::PlainValue;
 
-    /// Plans modules of resources that are written `KIND NAME ATTRIBUTES` for a new node, and returns the installations.
     fn list_installations(modules: &[&[&str]]) -> String {
-        let build = |text: &&str| {
-            let words: Vec<&str> = text.splitn(3, ' ').collect();
-            let attributes = PlainValue::from_yaml(words.get(2).unwrap_or(&"{}")).expect("yaml");
-            build_resource(words[0], words[1], &attributes, None, None).expect("built")
-        };
-        let to_input = |(number, own): (usize, &&[&str])| ModuleInput {
-            module: format!("m{number}"),
-            resources: own.iter().map(build).collect(),
-            ..Default::default()
-        };
-        let inputs: Vec<ModuleInput> = modules.iter().enumerate().map(to_input).collect();
-
-        let mut facts = Facts { family: "debian".to_owned(), ..Facts::default() };
-        add_absent_facts(&mut facts, &Vec::from_iter(inputs.iter().flat_map(|input| input.resources.clone())));
+        let (inputs, facts) = build_new_node(modules);
         let plan = plan_node("n", &inputs, &facts);
         assert_eq!(plan.problems, []);
         assert_eq!(plan.modules().len(), modules.len());
