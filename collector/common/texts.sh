@@ -104,23 +104,17 @@ owe() {
     owed_place
     if [ -z "$owed_file" ]; then return 0; fi
     owe_tab='	'
-    owe_end='
-'
     owe_left='' owe_new=''
     if [ -f "$owed_file" ]; then
-        while IFS= read -r owe_line; do
-            owe_why=${owe_line#*"$owe_tab"*"$owe_tab"}
-            case "$owe_end$1" in
-                *"$owe_end${owe_line%"$owe_why"}"*) ;;
-                *) owe_left=$owe_left$owe_line$owe_end ;;
-            esac
-        done <"$owed_file"
+        # The shell would read the file byte by byte, for each of hundreds of operations.
+        owe_left=$(printf %s "$1" | awk -F '\t' 'NR == FNR { is_new[$1, $2] = 1; next } !(($1, $2) in is_new)' - "$owed_file") || exit 1
+        owe_left=${owe_left:+$owe_left$lib_newline}
     fi
     owe_rest=$1
     while [ -n "$owe_rest" ]; do
-        owe_line=${owe_rest%%"$owe_end"*}
-        owe_rest=${owe_rest#*"$owe_end"}
-        case $owe_line in *"$owe_tab") ;; *) owe_new=$owe_new$owe_line$owe_end ;; esac
+        owe_line=${owe_rest%%"$lib_newline"*}
+        owe_rest=${owe_rest#*"$lib_newline"}
+        case $owe_line in *"$owe_tab") ;; *) owe_new=$owe_new$owe_line$lib_newline ;; esac
     done
     if [ -z "$owe_left$owe_new" ]; then
         rm -f -- "$owed_file"
