@@ -71,15 +71,13 @@ suil_skip_needless_watch() {
 
 # suil_is_as_packaged: true if the unit has not failed, and it and the configuration files of its package are the package's own.
 suil_is_as_packaged() {
-	service_has Result=success DropInPaths= || return 1
-	service_get FragmentPath
-	case $service_value in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+	service_has Result=success DropInPaths= && service_is_from_package || return 1
 
 	if need dpkg-query; then
 		suil_package=$(dpkg-query -S -- "*${service_value#/usr}" 2>/dev/null) || return 1
 		# shellcheck disable=SC2016 # dpkg-query replaces it
-		suil_words=$(dpkg-query -W -f '${Conffiles}\n' -- "${suil_package%%: *}" | awk 'NF == 2 { print $2 "  " $1 }')
-		[ -z "$suil_words" ] || printf '%s\n' "$suil_words" | md5sum -c --status
+		suil_words=$(dpkg-query -W -f '${Conffiles}\n' -- "${suil_package%%: *}" 2>/dev/null) || return 1
+		[ -z "$suil_words" ] || printf '%s\n' "$suil_words" | awk 'NF == 2 { print $2 "  " $1 }' | md5sum -c --status
 	else
 		rpm -V --configfiles -f -- "$service_value"
 	fi >/dev/null 2>&1

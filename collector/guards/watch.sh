@@ -181,7 +181,7 @@ suil_give_verdicts() {
 
 # suil_await_service: waits for the end of the watch, and fails with its message if the service did not stay up.
 suil_await_service() {
-	if [ -e "$suil_folder/reload-units" ]; then systemctl daemon-reload && rm -f -- "$suil_folder/reload-units"; fi
+	finish_unit_reload || :
 	# Without a writer, the pipe could not be opened for reading.
 	exec 7<>"$suil_folder/service-verdicts"
 	exec 6<"$suil_folder/service-verdicts" 7>&-

@@ -8,6 +8,8 @@ suil_run_steps() {
 	suil_status=0
 	suil_eval_steps
 	[ "$suil_status" = 0 ] || [ ! -s "$suil_folder/managed" ] || managed_flush "$suil_folder" 2>/dev/null
+	# The steps that were to share a reload of systemd may have ended early.
+	[ ! -s "$suil_folder/reload-units" ] || finish_unit_reload </dev/null >/dev/null 2>&1
 	eval "$suil_staged"
 }
 

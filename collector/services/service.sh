@@ -62,8 +62,9 @@ service_change() {
         # systemd reads all units again only once, while suil waits for the watches anyway.
         if [ "$service_verb" = "$service_later" ] && [ -n "${service_is_watched:-}" ]; then
             service_option=--no-reload
-            true >|"$suil_folder/reload-units"
         fi
+        [ "$service_verb" != disable ] || service_option=${units_may_wait:+--no-reload}
+        [ -z "$service_option" ] || postpone_unit_reload
         service_say=$(unit_control "$service_verb" "$service_unit" "$service_option" 2>&1) || {
             # The plan cannot know whether a new package brings the unit.
             case $service_verb in stop | disable) service_know "$service_unit" && service_has LoadState=not-found ActiveState=inactive && continue ;; esac
@@ -92,11 +93,25 @@ service_reload_verb() {
     if [ "$1" = ssh.service ] && systemctl is-active -q -- ssh.socket; then echo restart; else echo reload-or-restart; fi
 }
 
+# reload_units: makes systemd read all units again. Adjacent steps that only change units set units_may_wait, and share one reload.
+reload_units() {
+    if [ -n "${units_may_wait:-}" ]; then postpone_unit_reload; else systemctl daemon-reload; fi
+}
+
+postpone_unit_reload() {
+    echo due >|"$suil_folder/reload-units"
+}
+
+finish_unit_reload() {
+    [ -s "$suil_folder/reload-units" ] || return 0
+    systemctl daemon-reload && true >|"$suil_folder/reload-units"
+}
+
 # load_new_unit UNIT PATH: after its file was created. systemd loads a unit when it is first needed, unless it knows an
 # earlier state of it. Reading all units again takes much longer.
 load_new_unit() {
     service_shown=$lib_newline$(systemctl show -p LoadState -p NeedDaemonReload -p FragmentPath -- "$1")$lib_newline || :
-    service_has LoadState=loaded NeedDaemonReload=no "FragmentPath=$2" || systemctl daemon-reload
+    service_has LoadState=loaded NeedDaemonReload=no "FragmentPath=$2" || reload_units
 }
 
 # reschedule_timer UNIT: after its calendar has changed. systemd would count the new times from the last run or the last start, even after
@@ -194,10 +209,14 @@ service_starts_first() {
     ! service_has Type=oneshot && service_has LoadState=loaded NeedDaemonReload=no UnitFileState=disabled
 }
 
-service_is_enabled_by_package() {
-    [ "$service_known" = "$service_unit" ] && service_has UnitFileState=enabled NeedDaemonReload=no || return 1
+# service_is_from_package: true if the unit's file is in a folder of packages. Sets service_value to that file.
+service_is_from_package() {
     service_get FragmentPath
     case $service_value in /lib/* | /usr/lib/*) ;; *) return 1 ;; esac
+}
+
+service_is_enabled_by_package() {
+    [ "$service_known" = "$service_unit" ] && service_has UnitFileState=enabled NeedDaemonReload=no && service_is_from_package || return 1
 
     # A drop-in may name further targets.
     service_get DropInPaths

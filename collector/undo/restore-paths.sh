@@ -15,8 +15,8 @@ journal_restore_path() (
 
     # A unit may be linked from anywhere. plan/undo/path_operations.rs has the same list.
     case $1 in
-    */systemd/*) [ ! -d /run/systemd/system ] || systemctl daemon-reload ;;
-    *.service | *.timer | *.socket | *.path | *.mount) [ ! -w /run/systemd/system ] || systemctl daemon-reload ;;
+    */systemd/*) [ ! -d /run/systemd/system ] || reload_units ;;
+    *.service | *.timer | *.socket | *.path | *.mount) [ ! -w /run/systemd/system ] || reload_units ;;
     esac
 )
 

@@ -7,7 +7,7 @@
 # `told UNIT` if that has read its files again.
 journal_roll_back() (
     set +eu
-    journal_step='' journal_is_strict='' journal_source='' journal_unsynced='' journal_status=0
+    journal_step='' journal_is_strict='' journal_source='' journal_unsynced='' journal_status=0 units_may_wait=''
     journal_records=$(journal_select "$journal_own" "$@" | tac)
     for journal_phase in stop restore start; do
         journal_sequence=$journal_records

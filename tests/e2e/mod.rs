@@ -75,6 +75,7 @@ mod returning_users;
 mod rust_coreutils;
 mod sample_services;
 mod services_on_nodes;
+mod shared_reloads;
 mod sites_on_nodes;
 mod sources_on_nodes;
 mod sshd_options;

@@ -27,6 +27,10 @@ fn only_a_service_that_may_still_crash_is_watched() {
     story.declare_resources(1, &[timer, unit, once, cron]).run("apply --confirm", 0, &[]);
     story.check("echo '# edited' >>/etc/default/cron");
     assert!(has_paused(&[timer, unit, once, cron]));
+
+    // dpkg then no longer names the package in its usual way.
+    story.check("dpkg-divert --no-rename --package fleet-svc --add /lib/systemd/system/cron.service");
+    assert!(has_paused(&[timer, unit, once, cron]));
 }
 
 #[test]

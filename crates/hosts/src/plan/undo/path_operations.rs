@@ -7,7 +7,7 @@ use super::{UndoPlanner, UndoTurn};
 use crate::resource::access_paths::is_access_path;
 use crate::resource::path::{is_below, parent_folder};
 use crate::resource::{
-    NodeState, OperationAction, OperationVerb, ResourceChange, ResourceDiff, ResourceId, TextDiff, Undo,
+    NodeState, OperationAction, OperationVerb, ResourceChange, ResourceDiff, ResourceId, TextDiff, Undo, UnitWork,
     cover_possible_secrets,
 };
 use std::collections::{BTreeMap, BTreeSet};
@@ -106,6 +106,8 @@ impl<'a> UndoPlanner<'a> {
         change.action = OperationAction::script(keeping + &self.build_restoring_script(restores));
         change.guards_access = restores.iter().any(|one| is_access_path(one.path));
         change.undo = Undo::saves(list_states(restores));
+        change.traits.unit_work =
+            restores.iter().any(|one| may_define_unit(one.path)).then_some(UnitWork::ChangesFiles);
 
         let id = ResourceId::new(kind, top.path);
         for record in records() {

@@ -296,7 +296,11 @@ impl UnitResource {
         // systemd loads a unit that it has never seen by itself, which is much faster than a reload.
         let is_new_unit = change.verb == OperationVerb::Create && self.folder.is_none() && found.is_missing();
         let load = shell::join(["load_new_unit", &self.unit, &find_unit_path(self.name())]) + "\n";
-        change.action.surround("", if is_new_unit { &load } else { "systemctl daemon-reload\n" });
+        change.action.surround("", if is_new_unit { &load } else { "reload_units\n" });
+
+        // A container needs the service that the reload generates.
+        let work = if self.present || self.is_drop_in() { UnitWork::ChangesFiles } else { UnitWork::TurnsOff };
+        change.traits.unit_work = (!self.is_quadlet).then_some(work);
     }
 
     fn stop_before_removal(&self, change: &mut ResourceChange, found: &UnitState) {
@@ -304,7 +308,7 @@ impl UnitResource {
         if service::is_template(&self.unit) {
             let instances = shell::quote(&self.unit.replacen("@.", "@*.", 1));
             let stop = format!(
-                "systemctl disable -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
+                "systemctl disable --no-reload -- {unit} 2>/dev/null || :\nsystemctl stop -- {instances} 2>/dev/null || :\n"
             );
             change.action.surround(&stop, "");
             change.removed_template = Some(self.unit.clone());
@@ -316,7 +320,7 @@ impl UnitResource {
             change.diff.add("running", Some("yes"), Some("no"));
         }
         // systemd refuses to disable a generated unit, and does not stop it then.
-        let verb = if self.is_quadlet { "stop" } else { "disable --now" };
+        let verb = if self.is_quadlet { "stop" } else { "disable --no-reload --now" };
         change.action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
         change.undo.states.push(NodeState::Unit(self.unit.clone()));
     }

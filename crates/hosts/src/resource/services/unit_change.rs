@@ -105,7 +105,7 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     let rewrites_service = change.verb == OperationVerb::Change && unit.ends_with(".service");
     if is_of_stock_module && rewrites_service && !needs_restart(change) {
         change.traits.triggers_nothing = true;
-        let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nsystemctl daemon-reload\n");
+        let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nreload_units\n");
         change.action.surround(&format!("unit_time=$(stat -c %Y -- {path})\n"), &keep_time);
     }
 

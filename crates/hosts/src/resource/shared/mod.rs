@@ -26,7 +26,7 @@ mod resource_trait;
 pub use changes::action::{ActionCode, FileUpload, OperationAction, ServiceStep};
 pub use changes::change::{
     AttributeDiff, ChangeNote, ChangeTraits, CommandGuard, LastingDifference, OperationAttempts, OperationVerb,
-    ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff,
+    ResourceChange, ResourceDiff, Revocation, SwitchPreparation, TextDiff, UnitWork,
 };
 pub use changes::effects::{Effect, PlannedEffects};
 pub use changes::machine_restart::MachineRestart;

@@ -88,6 +88,16 @@ pub struct ChangeTraits {
     pub follows_memory: bool,
     /// Set if it prepares the next version of a service, while the present version has to keep serving.
     pub before_switch: Option<SwitchPreparation>,
+    /// Set if it only changes units of systemd, and starts none. It may then share a reload of systemd with its neighbours.
+    pub unit_work: Option<UnitWork>,
+}
+
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum UnitWork {
+    /// Writes or removes the files of units that may be running.
+    ChangesFiles,
+    /// Stops or disables a unit, and may then remove its file.
+    TurnsOff,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]

@@ -13,6 +13,7 @@ mod remove_paths;
 pub(crate) mod restart_machine;
 mod satisfied_guard;
 pub(super) mod service_scripts;
+mod shared_reloads;
 pub(crate) mod step_queue;
 mod step_scripts;
 mod step_sequence;

@@ -3,6 +3,7 @@
 
 use super::node_progress::{NodeProgress, StartedService};
 use super::pending_triggers::PendingTriggers;
+use super::shared_reloads::share_unit_reloads;
 use super::step_scripts::may_take_long;
 use super::{managed_updates, remove_paths, write_files};
 use crate::node::SessionStep;
@@ -64,6 +65,7 @@ impl<'a> StepSequence<'a> {
         let mut sequence = StepSequence { steps: Vec::new(), requested, ahead: progress.clone(), bytes: 0 };
         sequence.add_steps(node_run);
         sequence.add_intents(node_run);
+        share_unit_reloads(&mut sequence.steps);
         // In a step, so that its output says if the list cannot be written. The next sequence follows a full one at once.
         let is_last = !sequence.is_full() || sequence.ahead.rest(node_run.plan).is_empty();
         if let Some((_, last)) = sequence.steps.last_mut().filter(|(_, last)| is_last && !last.after.is_empty()) {
