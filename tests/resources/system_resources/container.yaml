@@ -91,9 +91,9 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
     Remove: stop web.service and remove /etc/systemd/system/web.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --now -- web.service 2>/dev/null || :
+      $ systemctl disable --no-reload --now -- web.service 2>/dev/null || :
       $ at_path /etc/systemd/system/web.service rm -f
-      $ systemctl daemon-reload
+      $ reload_units
     Create: write /etc/containers/systemd/web.container
       owner: - -> root
       group: - -> root
@@ -130,7 +130,7 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/containers/systemd/web.container root root 0644
-      $ systemctl daemon-reload
+      $ reload_units
       > 512 bytes to the private folder
     Change: start web.service
       running: no -> yes
@@ -304,9 +304,9 @@ an absent container takes its unit and its secrets with it:
     Remove: stop web.service and remove /etc/systemd/system/web.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --now -- web.service 2>/dev/null || :
+      $ systemctl disable --no-reload --now -- web.service 2>/dev/null || :
       $ at_path /etc/systemd/system/web.service rm -f
-      $ systemctl daemon-reload
+      $ reload_units
     Remove: remove /etc/containers/env/web.env
       ensure: a file -> absent
       $ at_path /etc/containers/env/web.env rm -f
@@ -345,7 +345,7 @@ a quadlet has its own folder, and systemd knows its service:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/containers/systemd/data.volume root root 0644
-      $ systemctl daemon-reload
+      $ reload_units
       > 9 bytes to the private folder
     Change: start data-volume
       running: no -> yes

@@ -130,7 +130,7 @@ a drop-in of this plan is read before the restart:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/nginx.service.d/limits.conf root root 0644
-      $ systemctl daemon-reload
+      $ reload_units
       > 24 bytes to the private folder
     Create: write /etc/systemd/system/nginx.service.d/x.conf
       owner: - -> root
@@ -244,9 +244,9 @@ a unit that goes is stopped first:
     Remove: stop app.service and remove /etc/systemd/system/app.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --now -- app.service 2>/dev/null || :
+      $ systemctl disable --no-reload --now -- app.service 2>/dev/null || :
       $ at_path /etc/systemd/system/app.service rm -f
-      $ systemctl daemon-reload
+      $ reload_units
 a unit without a suffix is refused:
   resources: [{kind: unit, name: app, content: x}]
   problem: |
@@ -349,7 +349,7 @@ a template is a file, and its instances are services:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/worker@.service root root 0644
-      $ systemctl daemon-reload
+      $ reload_units
       > 33 bytes to /etc/systemd/system/worker@.service
     Create: write /etc/systemd/system/worker@.service.d/limits.conf
       owner: - -> root
@@ -364,7 +364,7 @@ a template is a file, and its instances are services:
       $ trap 'rm -f -- "$staged"' EXIT
       $ trap 'exit 1' HUP INT TERM
       $ put_file "$1" /etc/systemd/system/worker@.service.d/limits.conf root root 0644
-      $ systemctl daemon-reload
+      $ reload_units
       > 24 bytes to the private folder
     Create: enable and start worker@1 (known only after its unit file is written)
       enabled: no -> yes
