@@ -3,7 +3,7 @@
 Each service copies its configuration to /run when it starts, and so does a triggered command. No file may be half
 written. After the next run, each copy must be that of the new file, and a third run must have nothing to do.
 
-Needs root on Debian, and Python 3.11 or later. It borrows a new node from `tests/fleet/fleet`.
+Needs root on Debian, and Python 3.11 or later. It borrows new nodes from `tests/fleet/fleet`.
 """
 
 import argparse
@@ -15,6 +15,7 @@ import subprocess
 import tempfile
 import time
 from collections import Counter
+from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 from checked_commands import expect, time_command
@@ -82,8 +83,9 @@ def start_run(command: list[str], folder: Path) -> subprocess.Popen[bytes]:
     return run
 
 
-def check(args: argparse.Namespace, folder: Path) -> None:
-    apply, outcomes = [str(args.suil), "apply", "--node", "n", "--confirm"], Counter[str]()
+def check_moments(suil: Path, seeds: range, folder: Path) -> Counter[str]:
+    """Tries the seeds on a node of their own, and counts the outcomes."""
+    apply, outcomes = [str(suil), "apply", "--node", "n", "--confirm"], Counter[str]()
     write_file(folder / "modules/speed/code/config.star", "Config = schema()\n")
     with borrow_node(folder) as node:
         link = Link(node, 0.02)
@@ -94,7 +96,7 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             run, began = start_run(apply, folder), time.monotonic()
             expect("the exit code", run.wait(), 0)
             seconds[is_first] = time.monotonic() - began
-        for seed in range(args.seed, args.seed + args.rounds):
+        for seed in seeds:
             chance = random.Random(seed)
             is_first, how = chance.random() < 0.4, chance.choice(["kill", "cut"])
             moment = chance.uniform(0, 0.9) * seconds[is_first]
@@ -116,8 +118,7 @@ def check(args: argparse.Namespace, folder: Path) -> None:
             expect("what the programs have read", node.run(COPIES).split(), ["active", "enabled", text] * 5 + [text])
             expect("a third run is idle", "nothing to do" in time_command(apply, folder).output, True)
             expect("remains of suil", node.run(REMAINS), "")
-    counts = ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items()))
-    print(f"interrupt: {args.rounds} moments passed: {counts}")
+    return outcomes
 
 
 def main() -> None:
@@ -126,9 +127,19 @@ def main() -> None:
     parser.add_argument("--suil", type=lambda text: Path(text).absolute(), default=target / "debug/suil")
     parser.add_argument("--rounds", type=int, default=5, help="the number of moments")
     parser.add_argument("--seed", type=int, default=1, help="the seed of the first moment")
+    parser.add_argument("--jobs", type=int, default=3, help="the number of nodes")
     args = parser.parse_args()
-    with tempfile.TemporaryDirectory(prefix="interruptions-") as folder:
-        check(args, Path(folder))
+
+    seeds = range(args.seed, args.seed + args.rounds)
+    with tempfile.TemporaryDirectory(prefix="interruptions-") as folder, ThreadPoolExecutor(args.jobs) as pool:
+        shares = pool.map(
+            lambda job: check_moments(args.suil, seeds[job :: args.jobs], Path(folder, str(job))),
+            range(min(args.jobs, args.rounds)),
+        )
+        outcomes = sum(shares, Counter[str]())
+
+    counts = ", ".join(f"{count} {name}" for name, count in sorted(outcomes.items()))
+    print(f"interrupt: {args.rounds} moments passed: {counts}")
 
 
 if __name__ == "__main__":
