@@ -87,7 +87,7 @@ def check_moments(suil: Path, seeds: range, folder: Path) -> Counter[str]:
     """Tries the seeds on a node of their own, and counts the outcomes."""
     apply, outcomes = [str(suil), "apply", "--node", "n", "--confirm"], Counter[str]()
     write_file(folder / "modules/speed/code/config.star", "Config = schema()\n")
-    with borrow_node(folder) as node:
+    with borrow_node(folder, syncs_disk=False) as node:
         link = Link(node, 0.02)
         link.node.write_workspace(folder, {"modules": ["speed"]})
         seconds = {}
