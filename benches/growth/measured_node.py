@@ -6,7 +6,7 @@ from collections.abc import Iterator
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from fleet_node import KEY, ROOT, FleetNode, borrow_node
+from fleet_node import KEY, QUICK_EXCHANGE, ROOT, FleetNode, borrow_node
 
 FUNCTIONS = [ROOT / "tests/resources/kind_contract/functions.sh", Path(__file__).with_name("functions.sh")]
 
@@ -55,7 +55,7 @@ def find_usage_file(node: FleetNode) -> Path:
 def borrow_measured_node(folder: Path) -> Iterator[MeasuredNode]:
     with borrow_node(folder, syncs_disk=False) as node:
         # The cheaper the login, the less it hides of the growth.
-        for_suil = replace(node, more_options=("KexAlgorithms=curve25519-sha256",))
+        for_suil = replace(node, more_options=(QUICK_EXCHANGE,))
         sharing = ("ControlMaster=auto", "ControlPersist=10m", f"ControlPath={folder}/socket")
         for_scripts = replace(node, more_options=for_suil.more_options + sharing)
 

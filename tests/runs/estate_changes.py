@@ -25,7 +25,7 @@ from typing import Any
 
 from data_slips import Change, list_slips
 from estates import ESTATES, PROGRAMS, Estate, VisitError, Visitor
-from fleet_node import KEY, ROOT, borrow_node, write_file
+from fleet_node import KEY, QUICK_EXCHANGE, ROOT, borrow_node, write_file
 
 RECIPIENT = "age1t2k99x76e30vpcas8he2mc7ezaplyc400ap32l83zjthzwp469fsfyqpv2"
 COMMON = f"""prune: yes
@@ -58,7 +58,7 @@ class RunningEstate:
         for role, node in self.nodes.items():
             options = [
                 f"UserKnownHostsFile={node.known_hosts}",
-                "KexAlgorithms=curve25519-sha256",
+                QUICK_EXCHANGE,
             ]
             deployment = {
                 "ssh_host": node.address,

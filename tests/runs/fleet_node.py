@@ -13,6 +13,8 @@ from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[2]
 KEY = Path(os.environ.get("FLEET_DIR", "/var/tmp/fleet")) / "key"
+# ssh's default costs several times as much.
+QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 
 # The five services that `interruptions.py` and `benches/changes` set up, and the script that removes them.
 APPS = [f"speed{number}" for number in range(5)]

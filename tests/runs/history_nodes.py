@@ -13,7 +13,7 @@ from contextlib import ExitStack
 from dataclasses import dataclass, field, replace
 from pathlib import Path
 
-from fleet_node import FleetNode, borrow_node, write_file
+from fleet_node import QUICK_EXCHANGE, FleetNode, borrow_node, write_file
 from history_jobs import FILES_PORT, ONE_TWO, SERVER, build_archive
 from history_steps import History, PlacedHistory
 
@@ -23,7 +23,6 @@ from history_steps import History, PlacedHistory
 # - an attribute that the data has dropped, such as `mode`: no job drops one
 # - the settings of sshd, the firewall and the network: no job deletes one
 OBSERVER = Path(__file__).with_name("node_observer.py").read_text()
-QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 SETTLING_SECONDS = 8
 BOOT_SECONDS = 120
 # On purpose: a real server needs more than a second to boot, and timers notice that.

@@ -16,10 +16,11 @@ import tempfile
 import time
 from collections import Counter
 from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
 from pathlib import Path
 
 from checked_commands import expect, time_command
-from fleet_node import APPS, EACH, RESET, ROOT, FleetNode, Link, borrow_node, write_file
+from fleet_node import APPS, EACH, QUICK_EXCHANGE, RESET, ROOT, FleetNode, Link, borrow_node, write_file
 
 LINES = 2000
 MODULE = r"""
@@ -87,7 +88,8 @@ def check_moments(suil: Path, seeds: range, folder: Path) -> Counter[str]:
     """Tries the seeds on a node of their own, and counts the outcomes."""
     apply, outcomes = [str(suil), "apply", "--node", "n", "--confirm"], Counter[str]()
     write_file(folder / "modules/speed/code/config.star", "Config = schema()\n")
-    with borrow_node(folder, syncs_disk=False) as node:
+    with borrow_node(folder, syncs_disk=False) as lent_node:
+        node = replace(lent_node, more_options=(QUICK_EXCHANGE,))
         link = Link(node, 0.02)
         link.node.write_workspace(folder, {"modules": ["speed"]})
         seconds = {}

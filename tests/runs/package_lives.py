@@ -18,10 +18,9 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from fleet_node import ROOT, FleetNode, borrow_node
+from fleet_node import QUICK_EXCHANGE, ROOT, FleetNode, borrow_node
 from node_snapshot import Snapshot, list_differences, read_ports, take_snapshot
 
-QUICK_EXCHANGE = "KexAlgorithms=curve25519-sha256"
 NEW_PORT = 18123
 COMMENT = "# This line is from the data.\n"
 OWN_FILE = "/etc/life-of-a-package.conf"
