@@ -252,11 +252,16 @@ suil_gets_ready() {
 # suil_judge_state: sets suil_state by service_shown: `up`, `restarting` with a unit that it depends on, `ended` as it should, or
 # `failed`. Prints the reason of a failure.
 suil_judge_state() {
-	if suil_is_restarted_with_other && [ "$suil_delays" -lt 300 ]; then
-		suil_delays=$((suil_delays + 1)) suil_state=restarting
-		return 0
-	fi
 	suil_state=failed
+	if suil_is_restarted_with_other; then
+		# The other unit may start slowly, or crash in a loop. The watch waits for 300 readings, and a restart counts as 30.
+		if [ "$suil_from" = "$suil_entered" ]; then suil_delays=$((suil_delays + 1)); else suil_delays=$((suil_delays + 30)); fi
+		[ "$suil_delays" -gt 300 ] || { suil_state=restarting && return; }
+		if [ "$suil_from" != "$suil_entered" ]; then
+			service_stopped_again "$suil_told" ', because a unit that it depends on keeps restarting' || :
+			return 0
+		fi
+	fi
 	case $service_shown in
 	*ActiveState=failed* | *SubState=auto-restart*) suil_why='' ;;
 	*ActiveState=inactive*)

@@ -307,6 +307,26 @@ fi"#,
 
 #[test]
 #[ignore = "needs the fleet"]
+fn the_watch_ends_if_a_dependency_crashes_in_a_loop() {
+    let workspace = FleetWorkspace::new(&[NODE]);
+    workspace.role("modules: [apps]\n");
+    write_module(&workspace, "apps", r#"app("db", GOOD, watch_time = 0) + app("web", GOOD, watch_time = 0)"#);
+    workspace.apply(NODE, 0);
+    run_on_node(
+        NODE,
+        r"cd /etc/systemd/system; mkdir web.service.requires db.service.d; ln -s ../db.service web.service.requires
+        printf '[Unit]\nStartLimitIntervalSec=0\n[Service]\nRestart=on-failure\n' >db.service.d/loop.conf
+        systemctl daemon-reload",
+    );
+
+    write_module(&workspace, "apps", r#"app("db", "sleep 2; exit 1") + app("web", GOOD + " # new")"#);
+    let ran = workspace.apply(NODE, 1);
+    assert!(ran.stderr.contains("a unit that it depends on keeps restarting"), "{}", ran.stderr);
+    assert_eq!(run_on_node(NODE, "systemctl is-active db web; cat /etc/db"), "active\nactive\nexec sleep infinity\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
 fn services_that_ended_with_a_failed_one_run_again_after_its_rollback() {
     let workspace = start_readers("db web idle", "until [ -e /run/restarted-web ]; do /bin/sleep 0.1; done");
     let bind = r"printf '[Unit]\nBindsTo=db.service\n' | tee -a web.service >>idle.service; systemctl daemon-reload";
