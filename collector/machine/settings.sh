@@ -43,8 +43,13 @@ sysctl_save_module() {
 
 # sysctl_now PROC VALUE: sets the value in the running kernel.
 sysctl_now() {
-    [ -e "$1" ] || fail "the kernel has no $1" || return 1
-    sysctl_say=$({ printf '%s\n' "$2" >"$1"; } 2>&1) || fail "the kernel refuses $2 for $1: ${sysctl_say##*: }"
+    [ ! -e "$1" ] || ! printf '%s\n' "$2" 2>/dev/null >"$1" || return 0
+
+    # By the key, suil finds the line of the data, also among many parameters.
+    sysctl_key=$(printf %s "${1#/proc/sys/}" | tr ./ /.)
+    [ -e "$1" ] || fail "the kernel has no $sysctl_key" || return 1
+    # The printf of dash does not name the reason.
+    sysctl_say=$({ printf '%s\n' "$2" | cat >"$1"; } 2>&1) || fail "the kernel refuses $2 for $sysctl_key: ${sysctl_say##*: }"
 }
 
 # hostname_set NAME
