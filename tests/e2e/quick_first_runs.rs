@@ -48,7 +48,7 @@ fn adjacent_operations_share_a_login_that_still_finds_a_lockout() {
 
     let lockout = r#"file /etc/sudoers.d/zz: {content: "deploy ALL=(ALL) !ALL\n", mode: "0440"}"#;
     story.declare_resources(1, &[&[lockout], &admins[..]].concat());
-    story.run("apply --confirm", 1, &["`write /etc/sudoers.d/zz`, may be the cause instead", "were undone"]);
+    story.run("apply --confirm", 1, &["one of 3 operations", "it may be `write /etc/sudoers.d/zz`", "were undone"]);
     story.check("cd /etc/sudoers.d; test ! -e zz; test ! -e ann; test ! -e bob");
 
     let earlier_logins = count_logins();
@@ -103,4 +103,19 @@ fn a_later_node_downloads_its_packages_unless_it_is_on_hold() {
         assert_eq!([first, later].map(|node| workspace.outcome(node)), ["done"; 2], "{}", ran.stderr);
     });
     assert_eq!(list_packages(held), "");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_refused_value_among_many_kernel_parameters_has_its_place() {
+    let story = NodeStory::start();
+    story.check("for n in $(seq 20); do ip link add a$n type veth peer name b$n; done");
+
+    let names = (1..=20).flat_map(|number| [format!("a{number}"), format!("b{number}")]);
+    let entries = Vec::from_iter(names.map(|name| {
+        let value = if name == "b7" { "soon" } else { "61" };
+        format!("sysctl net.ipv4.neigh.{name}.gc_stale_time: {{value: '{value}'}}")
+    }));
+    story.declare_resources(1, &Vec::from_iter(entries.iter().map(String::as_str)));
+    story.run("apply --confirm", 1, &["set 40 kernel parameters", "data/roles/web.yaml:17:", "Invalid argument"]);
 }

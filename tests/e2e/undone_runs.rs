@@ -95,7 +95,7 @@ fn a_skipped_operation_does_not_stop_the_rollback_of_nginx() {
     workspace.apply(NODE, 0);
     workspace.role(&role(", extra: 'typo on;'", "fleet-tool"));
     let ran = workspace.apply(NODE, 1);
-    assert!(ran.stderr.contains("the changes of this run were undone"), "{}", ran.stderr);
+    assert!(ran.stderr.contains("its changes were undone"), "{}", ran.stderr);
     run_on_node(NODE, "systemctl restart nginx && ! grep -r typo /etc/nginx");
 }
 

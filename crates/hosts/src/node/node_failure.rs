@@ -100,6 +100,11 @@ impl NodeFailure {
         let node = &target.node;
         let said = join_login_output(words, noise);
         if let Some(text) = find_expired_password_message(&format!("{noise}\n{words}")) {
+            if text.contains(EXPIRED_ACCOUNT) {
+                let problem = Problem::new(format!("node `{node}`: the account of the login user has expired"));
+                return NodeFailure::new(target, NodeFailureReason::Login, problem.help("log in as another user"));
+            }
+
             let what = format!("node `{node}`: the login user must change the password first: {text}");
             let help = format!(
                 "log in with `{}` and change it, or give the user a key and a password that does not expire",
@@ -200,13 +205,15 @@ impl NodeFailure {
 }
 
 /// sshd and PAM require a new password first, and a session without a terminal cannot set one.
+const EXPIRED_ACCOUNT: &str = "account has expired";
+
 fn find_expired_password_message(text: &str) -> Option<String> {
     const SIGNS: &[&str] = &[
         "required to change your password",
         "password has expired",
         "Password change required",
         "Current password:",
-        "account has expired",
+        EXPIRED_ACCOUNT,
     ];
     text.lines().find(|line| SIGNS.iter().any(|sign| line.contains(sign))).map(|line| line.trim().to_owned())
 }

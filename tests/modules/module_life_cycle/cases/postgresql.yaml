@@ -81,13 +81,13 @@ steps:
     data: |
       modules: [postgresql]
       postgresql: {settings: {max_connections: 120, ssl_cert_file: /etc/ssl/none.pem}}
-    fails: [postgres cannot read /etc/ssl/none.pem, the changes of this run were undone]
+    fails: [postgres cannot read /etc/ssl/none.pem, its changes were undone]
     holds: systemctl restart postgresql@15-main; is 1 sql -c 'SELECT 1'
   - run: cd /srv; openssl req -x509 -newkey rsa:2048 -nodes -subj /CN=db -keyout key.pem -out cert.pem; chmod 644 key.pem
     data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem, ssl_key_file: /srv/key.pem}}}"
-    fails: [/srv/key.pem must belong to postgres, the changes of this run were undone]
+    fails: [/srv/key.pem must belong to postgres, its changes were undone]
   - data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem}}}"
-    fails: [snakeoil.key is not the key of /srv/cert.pem, the changes of this run were undone]
+    fails: [snakeoil.key is not the key of /srv/cert.pem, its changes were undone]
   - data: "{modules: [postgresql], postgresql: {settings: {max_connections: 120, ssl_cert_file: /srv/cert.pem, ssl_key_file: /srv/key.pem}}}"
     run: cd /srv; chown postgres key.pem; chmod 600 key.pem
     holds: systemctl restart postgresql@15-main; is /srv/key.pem sql -c 'SHOW ssl_key_file'
@@ -105,7 +105,7 @@ steps:
     holds: is 80 sql -c 'SHOW max_connections'; is 4MB sql -c 'SHOW work_mem'
   - run: mkdir /srv/logs
     data: "{modules: [postgresql], postgresql: {settings: {max_connections: 80, log_directory: /srv/logs}}}"
-    fails: ["the user postgres cannot write to `/srv/logs`", the changes of this run were undone]
+    fails: ["the user postgres cannot write to `/srv/logs`", its changes were undone]
     holds: is log sql -c 'SHOW log_directory'
   - run: chown postgres /srv/logs
     holds: is /srv/logs sql -c 'SHOW log_directory'

@@ -46,7 +46,7 @@ steps:
     data: |
       modules: [valkey]
       valkey: {password: SECRET(second-secret), settings: {save: 3600 5, dir: '"/srv/the keys"'}}
-    fails: ["the user redis cannot write to `/srv/the keys`", the changes of this run were undone]
+    fails: ["the user redis cannot write to `/srv/the keys`", its changes were undone]
     holds: cp -p '/srv/the keys/dump.rdb' /var/lib/redis; systemctl start redis-server
   - run: systemctl stop redis-server; mv /var/lib/redis/dump.rdb '/srv/the keys'; chown redis '/srv/the keys'
     holds: is OK ask second-secret save; has '/srv/the keys' ask second-secret 'config get dir'

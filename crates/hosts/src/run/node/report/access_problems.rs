@@ -5,6 +5,7 @@ use crate::node::{NodeFailureReason, RollbackStatus};
 use crate::plan::NodePlan;
 use crate::run::node::finding::{AccessCause, AccessLoss, Restore, RestoreEnd, RestoreScope};
 use crate::run::node::run_state::RunState;
+use std::collections::BTreeSet;
 use suil_base::core::{Advice, Problem};
 
 const RESTORED: &str = "this run's changes that affect access were undone";
@@ -28,8 +29,7 @@ pub(super) fn explain_lost_access(state: &RunState<'_>, loss: &AccessLoss) -> Pr
         AccessCause::Login | AccessCause::Connection => ("shut suil out", "change what locks suil out"),
     };
 
-    let what = format!("node `{node}`: {}, {effect}", name_operation(state.plan, loss.operation));
-    let problem = Problem { place: loss.place, ..Problem::new(what) }.note(&loss.evidence);
+    let problem = name_suspects(state.plan, loss, effect);
     let problem = if state.plan.undo.is_some() {
         problem.help("set `deployment.ssh_user` and `ssh_port` to the values that worked before the run")
     } else {
@@ -76,10 +76,25 @@ fn explain_silent_node(plan: &NodePlan, id: usize, last_try: &str) -> Problem {
     Problem { place: plan.find_operation(id).and_then(|operation| operation.place), ..problem }
 }
 
-pub(super) fn explain_other_suspect(plan: &NodePlan, id: usize) -> Problem {
-    let Some(operation) = plan.find_operation(id) else { return Problem::default() };
-    let what = format!("node `{}`: operation {id}, `{}`, may be the cause instead", plan.node, operation.change.title);
-    Problem { place: operation.place, ..Problem::new(what) }.note("one login has tested both, so the undo covers both")
+/// Adjacent operations share one test of the login, so any of them may be the cause.
+fn name_suspects(plan: &NodePlan, loss: &AccessLoss, effect: &str) -> Problem {
+    let node = &plan.node;
+    if loss.other_suspects.is_empty() {
+        let what = format!("node `{node}`: {}, {effect}", name_operation(plan, loss.operation));
+        return Problem { place: loss.place, ..Problem::new(what) }.note(&loss.evidence);
+    }
+
+    let suspects = BTreeSet::from_iter(loss.other_suspects.iter().copied().chain([loss.operation]));
+    let what = format!("node `{node}`: one of {} operations {effect}", suspects.len());
+    let mut problem = Problem::new(what).note(&loss.evidence);
+    for operation in suspects.into_iter().filter_map(|id| plan.find_operation(id)) {
+        let text = format!("it may be `{}`", operation.change.title);
+        problem = match if operation.id == loss.operation { loss.place } else { operation.place } {
+            Some(place) => problem.note_at(text + ", from", place),
+            None => problem.note(text),
+        };
+    }
+    problem
 }
 
 /// The notes about changes of the access that no daemon had applied when the run stopped.

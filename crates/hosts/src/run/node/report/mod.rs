@@ -116,10 +116,6 @@ fn list_explained_findings(state: &RunState<'_>) -> Vec<(Option<usize>, Problem)
                     Some((_, failure)) => *failure = add_other_problem(std::mem::take(failure), problem),
                     None => explained.push((id, problem)),
                 }
-
-                let suspects = loss.other_suspects.iter().rev();
-                explained
-                    .extend(suspects.map(|id| (Some(*id), access_problems::explain_other_suspect(state.plan, *id))));
             }
             Finding::Interrupted { .. } => explained.push((None, explain_interruption(state))),
             Finding::Difference(problem) | Finding::Unreadable(problem) => explained.push((None, problem.clone())),

@@ -50,14 +50,14 @@ pub(super) fn explain_service_rollback(state: &RunState<'_>, id: usize, problem:
                 .note(format!("check {units} on `{}` now{paths}", plan.node));
         }
         RestoreEnd::ServicesRestored { stopped, .. } if *is_new && stopped.contains(unit) => {
-            format!("{unit} is new: it was stopped and disabled, and the changes of this run were undone{paths}")
+            format!("{unit} is new: it was stopped, and its changes were undone{paths}")
         }
         RestoreEnd::ServicesRestored { restarted, stopped }
             if *is_new || restarted.contains(unit) || stopped.contains(unit) =>
         {
-            format!("the changes of this run were undone, and {unit} is back in its previous state{paths}")
+            format!("{unit} is back in its previous state, and its changes were undone{paths}")
         }
-        _ => format!("the changes of this run were undone before {unit} read them{paths}"),
+        _ => format!("its changes were undone before {unit} read them{paths}"),
     };
 
     if others.is_empty() {
