@@ -69,6 +69,7 @@ suil_leave() {
 		[ "$suil_own" != 0 ] || ! printf '%s\n' "$suil_line" >"$suil_folder/taken" || suil_ended=$suil_folder
 	fi
 	! need suil_finish_services || suil_finish_services </dev/null >/dev/null 2>&1
+	! need finish_unit_reload || finish_unit_reload </dev/null >/dev/null 2>&1
 	suil_unstage
 	managed_recover "$suil_folder" 2>/dev/null
 	[ "$suil_own" != 0 ] || managed_keep_unsaved "$suil_folder" 2>/dev/null

@@ -63,7 +63,8 @@ service_change() {
         if [ "$service_verb" = "$service_later" ] && [ -n "${service_is_watched:-}" ]; then
             service_option=--no-reload
         fi
-        [ "$service_verb" != disable ] || service_option=${units_may_wait:+--no-reload}
+        # Until the reload, a socket still knows the alias of a disabled service, and would start it again after its stop.
+        case "$service_verb: $* " in *' disable stop '*) ;; disable:*) service_option=${units_may_wait:+--no-reload} ;; esac
         [ -z "$service_option" ] || postpone_unit_reload
         service_say=$(unit_control "$service_verb" "$service_unit" "$service_option" 2>&1) || {
             # The plan cannot know whether a new package brings the unit.

@@ -32,6 +32,8 @@ fn a_change_an_undo_and_a_prune_of_four_units_each_need_one_reload() {
     assert_eq!(count_reloads("undo --confirm"), 1);
     assert_eq!(read_descriptions(), "old old old old\n");
 
+    // Each running service has a reload of its own before its stop.
+    story.check("systemctl stop a b c d");
     story.declare_resources(1, &["directory /srv:"]);
     assert_eq!(count_reloads("apply --confirm"), 1);
     assert_eq!(read_descriptions(), "a.service b.service c.service d.service\n");
@@ -65,4 +67,13 @@ fn a_unit_outlives_the_removal_of_a_unit_that_it_no_longer_requires() {
 
     story.declare_resources(1, &[&build_unit("app", ""), "unit helper.service: {ensure: absent}"]).apply(&[]);
     assert_eq!(run_on_node(NODE, "systemctl is-active app helper | xargs"), "active inactive\n");
+}
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_socket_does_not_revive_a_disabled_service_by_its_alias() {
+    let story = NodeStory::start();
+    story.declare_resources(1, &["package rsyslog:", "service rsyslog: {running: yes, enabled: yes}"]).apply(&[]);
+    story.declare_resources(1, &["package rsyslog:", "service rsyslog: {running: no, enabled: no}"]).apply(&[]);
+    story.check("! pgrep rsyslogd");
 }

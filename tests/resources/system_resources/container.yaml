@@ -91,7 +91,7 @@ a container of Podman becomes a quadlet from version 4.4 on, and the old unit go
     Remove: stop web.service and remove /etc/systemd/system/web.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --no-reload --now -- web.service 2>/dev/null || :
+      $ systemctl disable --now -- web.service 2>/dev/null || :
       $ at_path /etc/systemd/system/web.service rm -f
       $ reload_units
     Create: write /etc/containers/systemd/web.container
@@ -304,7 +304,7 @@ an absent container takes its unit and its secrets with it:
     Remove: stop web.service and remove /etc/systemd/system/web.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --no-reload --now -- web.service 2>/dev/null || :
+      $ systemctl disable --now -- web.service 2>/dev/null || :
       $ at_path /etc/systemd/system/web.service rm -f
       $ reload_units
     Remove: remove /etc/containers/env/web.env

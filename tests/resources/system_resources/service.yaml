@@ -244,7 +244,7 @@ a unit that goes is stopped first:
     Remove: stop app.service and remove /etc/systemd/system/app.service
       ensure: a file -> absent
       running: yes -> no
-      $ systemctl disable --no-reload --now -- app.service 2>/dev/null || :
+      $ systemctl disable --now -- app.service 2>/dev/null || :
       $ at_path /etc/systemd/system/app.service rm -f
       $ reload_units
 a unit without a suffix is refused:

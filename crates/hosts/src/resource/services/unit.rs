@@ -319,8 +319,15 @@ impl UnitResource {
             change.title = format!("stop {} and {}", self.unit, change.title);
             change.diff.add("running", Some("yes"), Some("no"));
         }
-        // systemd refuses to disable a generated unit, and does not stop it then.
-        let verb = if self.is_quadlet { "stop" } else { "disable --no-reload --now" };
+        let verb = if self.is_quadlet {
+            // systemd refuses to disable a generated unit, and does not stop it then.
+            "stop"
+        } else if found.is_up() && self.unit.ends_with(".service") {
+            // Until the reload, a socket could start the service again by its alias.
+            "disable --now"
+        } else {
+            "disable --no-reload --now"
+        };
         change.action.surround(&format!("systemctl {verb} -- {unit} 2>/dev/null || :\n"), "");
         change.undo.states.push(NodeState::Unit(self.unit.clone()));
     }
