@@ -390,3 +390,26 @@ fn a_crash_loop_is_found_whatever_the_uptime_says() {
     );
     story.declare_resources(1, &["service loop: {running: yes}"]).run("plan", 0, &["ends again and again"]);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_service_follows_its_unit_if_someone_has_made_the_same_change_by_hand() {
+    let story = NodeStory::start();
+    let declare = |old: &str, new: &str, attributes: &str| {
+        let unit = format!(r#"unit app.service: {{content: "{}"}}"#, SLEEPER.replace(old, new));
+        story.declare_resources(1, &[&unit, &format!("service app: {{watch_time: 0s, {attributes}}}")])
+    };
+    let edit_by_hand = "sed -i s/infinity/9999/ /etc/systemd/system/app.service; systemctl daemon-reload";
+    // The start of a service is known only to the second.
+    let await_next_second = "now=$(date +%s); while [ $(date +%s) -le $((now + 1)) ]; do :; done";
+
+    declare("", "", "running: yes").apply(&[]);
+    story.check(await_next_second);
+    declare("[Install]", r"Restart=always\n[Install]", "running: yes").apply(&["!restart app"]);
+    declare("", "", "running: yes").apply(&["!restart app"]);
+
+    story.check(edit_by_hand);
+    declare("infinity", "9999", "running: yes, restart_on: []").apply(&["nothing to do"]);
+    declare("infinity", "9999", "running: yes").apply(&["restart app"]);
+    story.check("pgrep -fx '/bin/sleep 9999'");
+}

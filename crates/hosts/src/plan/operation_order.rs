@@ -61,7 +61,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
 
     effects.coming = find_coming_packages(inputs.iter().flat_map(|want| &want.resources), facts);
     effects.declared = inputs.iter().flat_map(|want| &want.resources).cloned().collect();
-    effects.declared_paths = OwnedPaths::new(inputs).0;
+    effects.declared_paths = OwnedPaths::new(inputs).all;
     for (m, want) in inputs.iter().enumerate() {
         match plan_changes(&want.resources, facts, &mut effects, want.force) {
             Ok(planned) => {
@@ -94,7 +94,7 @@ pub fn plan_node(name: &str, inputs: &[ModuleInput], facts: &Facts) -> NodePlan 
     };
     for step in &mut steps {
         let is_of_stock_module = step.resource.as_ref().and_then(|one| one.place()).is_some_and(is_stock_place);
-        complete_unit_change(&mut step.change, is_of_stock_module, facts);
+        complete_unit_change(&mut step.change, is_of_stock_module, is_declared, facts);
         if !is_of_stock_module {
             note_undeclared_service(&mut step.change, is_declared, facts);
         }

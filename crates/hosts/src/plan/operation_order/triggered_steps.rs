@@ -2,6 +2,7 @@
 
 use super::{ModuleInput, OperationDraft, OperationPosition};
 use crate::resource::node_memory::{NodeMemory, RememberedTrigger};
+use crate::resource::services::unit_change::{follows_own_unit, is_unit_of_user};
 use crate::resource::{
     ActionCode, CommandGuard, Effect, Facts, OperationVerb, RemovalTurn, Resource, ResourceChange, ResourceId,
     ResourceTrigger, ServiceStep, TriggerAction,
@@ -118,24 +119,34 @@ fn find_folder(id: &ResourceId) -> Option<String> {
 }
 
 /// The paths that resources of the node own. The modules decide what a change of these paths triggers.
-pub(super) struct OwnedPaths(pub BTreeSet<String>);
+pub(super) struct OwnedPaths {
+    pub all: BTreeSet<String>,
+    /// The files of the user's own units. Their services follow them without a trigger.
+    units_of_user: BTreeSet<String>,
+}
 
 impl OwnedPaths {
     pub(super) fn new(inputs: &[ModuleInput]) -> OwnedPaths {
-        let mut paths = BTreeSet::new();
+        let mut owned = OwnedPaths { all: BTreeSet::new(), units_of_user: BTreeSet::new() };
         for resource in inputs.iter().flat_map(|want| &want.resources) {
-            paths.extend(resource.id().footprint().paths);
+            let paths = resource.id().footprint().paths;
+            if is_unit_of_user(&**resource) {
+                owned.units_of_user.extend(paths.iter().cloned());
+            }
+            owned.all.extend(paths);
         }
-        OwnedPaths(paths)
+        owned
     }
 
     /// A restart if another person changed the unit file of a service since the service started.
     fn find_foreign_change(&self, resource: &dyn Resource, facts: &Facts) -> Option<(TriggerAction, String)> {
         let (path, why) = resource.as_triggered()?.changed_unit_file(facts)?;
         let below = format!("{path}/");
-        let is_owned =
-            self.0.contains(&path) || self.0.range(below.clone()..).next().is_some_and(|own| own.starts_with(&below));
-        (!is_owned).then_some((TriggerAction::Restart, why))
+        let is_owned = self.all.contains(&path)
+            || self.all.range(below.clone()..).next().is_some_and(|own| own.starts_with(&below));
+
+        let is_followed = self.units_of_user.contains(&path) && follows_own_unit(resource, facts);
+        (!is_owned || is_followed).then_some((TriggerAction::Restart, why))
     }
 }
 

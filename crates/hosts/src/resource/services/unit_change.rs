@@ -1,10 +1,12 @@
 //! What else a changed unit file needs besides `daemon-reload`: a restart of the service, or new symlinks for its `[Install]` section.
 
-use super::service::{UnitState, find_template, is_template, to_service_id};
+use super::service::{UnitState, add_suffix, find_template, is_template, to_service_id};
 use super::unit::{self, find_unit_of_path};
-use crate::resource::shared::{Facts, NodeState, OperationVerb, ResourceChange, ResourceId, TextDiff};
+use crate::resource::shared::{
+    Facts, NodeState, OperationVerb, Resource, ResourceChange, ResourceId, TextDiff, is_stock_place,
+};
 use std::collections::BTreeSet;
-use suil_base::core::shell;
+use suil_base::core::{PlainValue, shell};
 
 /// systemd itself acts on these settings, so they apply to a running process too.
 const SETTINGS_OF_MANAGER: &[&str] = &[
@@ -92,7 +94,12 @@ fn list_boot_links(text: &str, unit: &str) -> BTreeSet<String> {
 }
 
 /// Completes a change if it rewrites a unit file or a drop-in.
-pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: bool, facts: &Facts) {
+pub fn complete_unit_change(
+    change: &mut ResourceChange,
+    is_of_stock_module: bool,
+    is_declared: impl Fn(&ResourceId) -> bool,
+    facts: &Facts,
+) {
     let [file] = change.replaces.as_slice() else { return };
     let Some((unit, text)) = find_unit_of_path(&file.path).zip(change.diff.text.as_ref()) else { return };
     if change.verb == OperationVerb::Remove {
@@ -100,12 +107,15 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     }
     let (path, text) = (shell::quote(&file.path), text.clone());
 
-    // A new release of suil may reword the unit of one of its own (stock) modules, which should not restart the service. The file
-    // keeps its modification time, because a unit file that is newer than its process would cause a restart later.
-    let rewrites_service = change.verb == OperationVerb::Change && unit.ends_with(".service");
-    if is_of_stock_module && rewrites_service && !needs_restart(change) {
-        change.traits.triggers_nothing = true;
-        let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nreload_units\n");
+    // A reworded unit keeps its modification time, because a unit file that is newer than its process would cause a restart later.
+    let rewords_service = change.verb == OperationVerb::Change && unit.ends_with(".service") && !needs_restart(change);
+    if rewords_service && (is_of_stock_module || is_declared(&to_service_id(&unit))) {
+        // A new release of suil may reword the unit of a stock module, which should not restart the service.
+        change.traits.triggers_nothing |= is_of_stock_module;
+
+        // With the old time, nothing would show that a reload is still due.
+        change.traits.unit_work = None;
+        let keep_time = format!("touch -d \"@$unit_time\" -- {path}\nsystemctl daemon-reload\n");
         change.action.surround(&format!("unit_time=$(stat -c %Y -- {path})\n"), &keep_time);
     }
 
@@ -116,6 +126,19 @@ pub fn complete_unit_change(change: &mut ResourceChange, is_of_stock_module: boo
     if !text.before.is_empty() {
         known_units.filter(is_of_file).for_each(|unit| move_boot_links(change, unit, &text, facts));
     }
+}
+
+pub fn is_unit_of_user(resource: &dyn Resource) -> bool {
+    resource.kind() == unit::KIND.name && !resource.place().is_some_and(is_stock_place)
+}
+
+/// True for a service of the user that restarts after a change of its unit, although no list names the unit.
+pub fn follows_own_unit(service: &dyn Resource, facts: &Facts) -> bool {
+    let declaration = service.declaration();
+    let list = declaration.attributes.get("restart_on").and_then(PlainValue::as_list);
+    let is_daemon = UnitState::read(facts, &add_suffix(service.name())).is_ok_and(|state| !state.runs_once());
+
+    is_daemon && !list.is_some_and(<[PlainValue]>::is_empty) && !service.place().is_some_and(is_stock_place)
 }
 
 /// Says so if a running service keeps its old unit, because the data does not declare it.
