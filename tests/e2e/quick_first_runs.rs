@@ -119,3 +119,17 @@ fn a_refused_value_among_many_kernel_parameters_has_its_place() {
     story.declare_resources(1, &Vec::from_iter(entries.iter().map(String::as_str)));
     story.run("apply --confirm", 1, &["set 40 kernel parameters", "data/roles/web.yaml:17:", "Invalid argument"]);
 }
+
+#[test]
+#[ignore = "needs the fleet"]
+fn a_refused_value_among_many_edits_has_its_place() {
+    let story = NodeStory::start();
+    story.check("echo UsePAM yes >/srv/sshd_config");
+
+    let build_edit =
+        |line: String| format!(r#""line /srv/sshd_config: {line}": {{validate: /usr/sbin/sshd -t -f %s}}"#);
+    let mut entries = Vec::from_iter((0..10).map(|number| build_edit(format!("AcceptEnv A{number}"))));
+    entries.insert(6, build_edit("LogLevel LOUD".to_owned()));
+    story.declare_resources(1, &Vec::from_iter(entries.iter().map(String::as_str)));
+    story.run("apply --confirm", 1, &["make 11 edits", "data/roles/web.yaml:10:"]);
+}

@@ -58,9 +58,8 @@ impl ModuleConfig {
         wrong_declaration::find_value(self.data.as_ref()?, text)
     }
 
-    /// The same for the value that a program complains about in its `output`.
-    pub fn find_quoted_cause(&self, declared: Option<Place>, output: &str) -> Option<Place> {
-        declared.filter(|place| is_stock_place(*place))?;
+    /// The place of the value in the data that a program complains about in its `output`.
+    pub fn find_quoted_cause(&self, output: &str) -> Option<Place> {
         find_quoted_value(self.data.as_ref()?, output)
     }
 

@@ -32,7 +32,9 @@ pub fn find_refused_value(data: &YamlValue, subjects: &[ProblemSubject]) -> Opti
 /// The value that has a word which a program quotes in its complaint, unless several values have that word.
 pub fn find_quoted_value(data: &YamlValue, output: &str) -> Option<Place> {
     let written = list_own_words(data);
-    let quoted = output.lines().flat_map(|line| line.split('"').skip(1).step_by(2));
+    let quoted = ['"', '\'']
+        .into_iter()
+        .flat_map(|quote| output.lines().flat_map(move |line| line.split(quote).skip(1).step_by(2)));
 
     for word in quoted.filter(|word| word.contains(char::is_alphanumeric)) {
         let has_word =

@@ -204,9 +204,9 @@ impl NodeFailure {
     }
 }
 
-/// sshd and PAM require a new password first, and a session without a terminal cannot set one.
 const EXPIRED_ACCOUNT: &str = "account has expired";
 
+/// sshd and PAM require a new password first, and a session without a terminal cannot set one.
 fn find_expired_password_message(text: &str) -> Option<String> {
     const SIGNS: &[&str] = &[
         "required to change your password",

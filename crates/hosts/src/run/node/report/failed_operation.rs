@@ -1,5 +1,6 @@
 //! Explains an operation that failed on a node.
 
+use crate::module::is_stock_place;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
 use crate::plan::{DesiredState, FailedLines, NodePlan, Operation};
 use suil_base::core::{Advice, Place, Problem};
@@ -30,6 +31,10 @@ pub(crate) fn explain_failed_operation(
     }
     if lines.is_empty() {
         problem = problem.note(format!("it ended with status {} and printed nothing", outcome.status));
+    }
+
+    if has_several_edits(operation) {
+        problem = problem.note("the edits were tried together, so any of them may be the cause");
     }
 
     problem = operation.change.action.explain_status(outcome.status).into_iter().fold(problem, Problem::note);
@@ -85,10 +90,20 @@ fn find_data_place(desired: &DesiredState, operation: &Operation, message: &str)
     // A module may add a prefix to the user's name, as in `sudoer group-admins`.
     let find_in_data = |name| module.config.find_cause(place, name);
     let command = operation.change.shown_code.as_deref().filter(|_| operation.change.has_code_of_data);
+    let find_quoted = || module.config.find_quoted_cause(message);
+    if has_several_edits(operation) {
+        return find_quoted().or_else(|| find_in_data(name)).or_else(find_declaration);
+    }
+
     find_in_data(command.unwrap_or(name))
         .or_else(|| find_in_data(name.split_once('-')?.1))
-        .or_else(|| module.config.find_quoted_cause(place, message))
+        .or_else(|| place.filter(|place| is_stock_place(*place)).and_then(|_| find_quoted()))
         .or_else(find_declaration)
+}
+
+/// They all have the name of their file, so a message about that file does not tell them apart.
+fn has_several_edits(operation: &Operation) -> bool {
+    matches!(operation.resources.as_slice(), [first, _, ..] if first.find_edited_file().is_some())
 }
 
 const PROGRESS_OF_APT: [&str; 3] =
