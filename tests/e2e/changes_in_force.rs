@@ -1,8 +1,10 @@
 //! What is written is in force, and what suil has turned on goes with the data. `tests/runs/node_histories.py` compares whole nodes.
 
 use super::node_story::NodeStory;
+use crate::common::clock::let_time_pass;
 use crate::common::processes::CommandOutput;
 use std::process::Command;
+use std::time::Duration;
 
 const SLEEPER: &str = r"[Service]\nExecStart=/bin/sleep infinity\n[Install]\nWantedBy=multi-user.target\n";
 /// It needs its library only with the setting `backend`, and only at its start.
@@ -400,11 +402,10 @@ fn a_service_follows_its_unit_if_someone_has_made_the_same_change_by_hand() {
         story.declare_resources(1, &[&unit, &format!("service app: {{watch_time: 0s, {attributes}}}")])
     };
     let edit_by_hand = "sed -i s/infinity/9999/ /etc/systemd/system/app.service; systemctl daemon-reload";
-    // The start of a service is known only to the second.
-    let await_next_second = "now=$(date +%s); while [ $(date +%s) -le $((now + 1)) ]; do :; done";
 
     declare("", "", "running: yes").apply(&[]);
-    story.check(await_next_second);
+    // The start of a service is known only to the second.
+    let_time_pass(Duration::from_secs(2));
     declare("[Install]", r"Restart=always\n[Install]", "running: yes").apply(&["!restart app"]);
     declare("", "", "running: yes").apply(&["!restart app"]);
 
