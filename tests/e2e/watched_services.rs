@@ -319,6 +319,7 @@ fn the_watch_ends_if_a_dependency_crashes_in_a_loop() {
         systemctl daemon-reload",
     );
 
+    // On purpose: each life of `db` ends before the watch of `web` does.
     write_module(&workspace, "apps", r#"app("db", "sleep 2; exit 1") + app("web", GOOD + " # new")"#);
     let ran = workspace.apply(NODE, 1);
     assert!(ran.stderr.contains("a unit that it depends on keeps restarting"), "{}", ran.stderr);

@@ -54,7 +54,7 @@ pub use crate::resource::{
     OperationVerb, Probe, REMOTE_REVISION_FACT, Reach, RemoteRevision, ReplacedFile, Resource, ResourceChange,
     ResourceDiff, ResourceId, Revocation, SavedLayerPlan, ScopeRules, ScriptTurn, ServiceGuard, ServiceReadiness,
     ServiceStep, TriggerAction, Undo, UndoLimit, UnitWork, UserAttributes, find_health_settings, find_user_attributes,
-    is_access_unit, is_edit, node_memory, removal, secret_content, to_user_id,
+    is_access_unit, is_edit, is_stock_place, node_memory, removal, secret_content, to_user_id,
 };
 pub use crate::resource::{Choice, Fields, RemoteRefs, commands::in_force::InForceFact, machine::reboot::RebootFact};
 pub use declared_resources::DeclaredResources;

@@ -214,7 +214,8 @@ mod tests {
         let named = Vec::from_iter(words.filter(|word| names.contains(word)).collect::<BTreeSet<&str>>()).join(" ");
         assert_eq!(
             named,
-            "do_work journal_close journal_mark suil_end_watches suil_finish_services suil_has_open_services suil_run_steps suil_undo"
+            "do_work finish_unit_reload journal_close journal_mark suil_end_watches suil_finish_services \
+             suil_has_open_services suil_run_steps suil_undo"
         );
     }
 

@@ -1,8 +1,7 @@
 //! Explains an operation that failed on a node.
 
-use crate::module::is_stock_place;
 use crate::node::{NodeFailure, NodeFailureReason, ScriptOutput};
-use crate::plan::{DesiredState, FailedLines, NodePlan, Operation};
+use crate::plan::{DesiredState, FailedLines, NodePlan, Operation, is_stock_place};
 use suil_base::core::{Advice, Place, Problem};
 
 /// The problem of an operation whose script failed, with the node's own message.
