@@ -55,7 +55,7 @@ pub(super) fn explain_service_rollback(state: &RunState<'_>, id: usize, problem:
         RestoreEnd::ServicesRestored { restarted, stopped }
             if *is_new || restarted.contains(unit) || stopped.contains(unit) =>
         {
-            format!("{unit} is back in its previous state, and its changes were undone{paths}")
+            format!("its changes were undone, and {unit} is back in its previous state{paths}")
         }
         _ => format!("its changes were undone before {unit} read them{paths}"),
     };
