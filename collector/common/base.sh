@@ -438,8 +438,8 @@ at_path() {
     cd /
 }
 
-# authorize USER BODY LINE: replaces the lines with the key BODY in the user's authorized_keys by LINE. If LINE is
-# empty, they are removed.
+# authorize USER BODIES LINES: removes the lines with these keys from the user's authorized_keys, and appends LINES, which
+# may be empty. BODIES has the base64 part of one key on each line.
 authorize() {
     home_of "$1" || fail "the user $1 does not exist on this node"
     if [ ! -d "$home" ]; then fail "$home, the home of $1, does not exist"; fi
@@ -462,7 +462,8 @@ authorize() {
     put_file "$authorize_staged" "${PWD%/}/authorized_keys" $authorize_access
 }
 
-# grep_v WORD FILE: prints the lines without the word. If every line has it, that is no error.
+# grep_v WORDS FILE: prints the lines that have none of the words, which are one on each line. If no line is left, that is
+# no error. Many words would be too long for an argument.
 grep_v() {
-    grep -vF -e "$1" -- "$2" || [ $? = 1 ]
+    printf '%s\n' "$1" | grep -vF -f - -- "$2" || [ $? = 1 ]
 }

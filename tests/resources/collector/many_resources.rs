@@ -3,7 +3,9 @@
 use super::posix_shells::{Shell, shells};
 use std::os::unix::fs::MetadataExt;
 use suil_base::core::{PlainValue, shell};
-use suil_hosts::resource::{FactRequest, Facts, PlannedChange, PlannedEffects, build_resource, fact, plan_changes};
+use suil_hosts::resource::{
+    FactAnswer, FactFields, FactRequest, Facts, PlannedChange, PlannedEffects, build_resource, fact, plan_changes,
+};
 
 /// Returns the output of `script`, and the number of commands that the shell has run for it.
 fn count_commands(shell: &Shell, setup: &str, script: &str) -> (Vec<u8>, usize) {
@@ -204,5 +206,43 @@ fn kernel_parameters_are_not_joined_across_anything_that_must_keep_its_place() {
         let mut declarations = declare_parameters(40);
         declarations.insert(20, (kind, name.to_owned(), yaml));
         assert_eq!(plan(&declarations).len(), changes, "{yaml}");
+    }
+}
+
+#[test]
+fn many_keys_of_a_user_write_their_file_once() {
+    let line = |number: usize| format!("ssh-ed25519 AAAAC3NzaC1lZDI1NTE5AAAAI{number:043} key-{number}");
+    let lines = |numbers: std::ops::Range<usize>| numbers.map(|number| line(number) + "\n").collect::<String>();
+    let other = "ssh-rsa AAAAB3NzaC1yc2EAAAADAQABAAABAQCother somebody\n";
+
+    for (ensure, before, after, title, revoked) in [
+        ("present", lines(0..1), lines(0..41), "set 40 keys of jane", 0),
+        ("absent", lines(1..42), lines(41..42), "remove 40 keys of jane", 40),
+    ] {
+        let before = format!("{other}{before}");
+        let resources = Vec::from_iter((0..41).map(|number| {
+            let attributes = PlainValue::from_texts([("key", line(number).as_str()), ("ensure", ensure)]);
+            build_resource("authorized_key", "jane", &attributes, None, None).expect("a key")
+        }));
+        let mut facts = Facts::default();
+        let fields = FactFields::from_pairs([("account", "present"), ("home", "/home/jane"), ("content", &before)]);
+        facts.insert(FactRequest::new("authorized_keys", ["jane"]), FactAnswer::Known(fields));
+
+        let planned = plan_changes(&resources, &facts, &mut PlannedEffects::default(), false).expect("a plan");
+        let [PlannedChange { resources, change, .. }] = planned.as_slice() else { panic!("{} changes", planned.len()) };
+        assert_eq!((change.title.as_str(), resources.len(), change.replaces.len()), (title, 40, 1));
+        assert_eq!((change.revokes.len(), change.guards_access), (revoked, revoked > 0));
+
+        for shell in shells() {
+            let home = tempfile::tempdir().expect("a folder");
+            let (file, owner) = (home.path().join(".ssh/authorized_keys"), home.path().metadata().expect("an owner"));
+            std::fs::create_dir(home.path().join(".ssh")).expect("a folder");
+            std::fs::write(&file, &before).expect("a file");
+
+            let account = format!("home={} uid={} gid={}", home.path().display(), owner.uid(), owner.gid());
+            let output = shell.run(&format!("set -eu\nhome_of() {{ {account}; }}\n{}", change.action.to_script()), &[]);
+            assert_eq!(String::from_utf8_lossy(&output.stderr), "", "{}", shell.name);
+            assert_eq!(std::fs::read_to_string(&file).expect("the keys"), format!("{other}{after}"), "{}", shell.name);
+        }
     }
 }

@@ -1,8 +1,8 @@
 //! Compares all resources of a module with the facts of a node, in order, and returns the changes. The changes of several
 //! packages are joined into a transaction, which is one call of the package tool. Many edits of one file are joined too,
-//! and so are many kernel parameters.
+//! and so are many kernel parameters or SSH keys.
 
-mod joined_sysctls;
+mod joined_series;
 
 use crate::resource::files::joined_edits::{JoinedEdits, SeriesStart, divide_into_series, take_series_start};
 use crate::resource::packages::package::{adds_repository, to_package_id};
@@ -15,7 +15,7 @@ use crate::resource::shared::{
     ReplacedFile, Resource, ResourceChange, ResourceId, find_kind, path,
 };
 use indexmap::IndexSet;
-use joined_sysctls::join_sysctl_changes;
+use joined_series::join_long_series;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{CollectMap, Problem, ProblemSubject, Problems, Result};
@@ -71,7 +71,7 @@ pub fn plan_changes(
 
     let ChangePlanner { expected, planned, problems, .. } = planner;
     effects.expected = expected;
-    if problems.is_empty() { Ok(join_sysctl_changes(planned.changes, resources)) } else { Err(problems) }
+    if problems.is_empty() { Ok(join_long_series(planned.changes, resources)) } else { Err(problems) }
 }
 
 struct ChangePlanner<'a> {

@@ -2,7 +2,7 @@
 
 use super::{Leftover, Leftovers, StayingRight};
 use crate::resource::accounts::authorized_key::find_key_user;
-use crate::resource::accounts::key_removal::list_keys;
+use crate::resource::accounts::key_removal::{find_key_line, list_keys};
 use crate::resource::node_memory::NodeMemory;
 use crate::resource::removal::build_removal;
 use crate::resource::{Facts, PartRules, Reach, Resource, ResourceId, parse_public_key};
@@ -19,8 +19,8 @@ impl Leftover {
 
     /// `None` if the node no longer has the key.
     fn describe_key(&self, facts: &Facts) -> Option<String> {
-        let user = find_key_user(self.id.name());
-        let (name, line) = list_keys(facts, user).into_iter().find(|(name, _)| name == self.id.name())?;
+        let name = self.id.name();
+        let (user, line) = (find_key_user(name), find_key_line(facts, name)?);
 
         let comment = line.split_once(parse_public_key(&line)?.1)?.1.trim();
         Some(if comment.is_empty() { format!("the key of {name}") } else { format!("the key `{comment}` of {user}") })

@@ -73,6 +73,20 @@ pub fn find_key_user(name: &str) -> &str {
     name.split_once(": ").map_or(name, |(user, _)| user)
 }
 
+/// Returns one action with the effect of these actions on keys of `user`. It writes the file once.
+pub fn join_actions<'a>(user: &str, actions: impl Iterator<Item = &'a OperationAction>) -> OperationAction {
+    let (mut bodies, mut lines) = (Vec::new(), Vec::new());
+    for action in actions {
+        if let ActionCode::Call { args, .. } = &action.code
+            && let [_, body, line] = args.as_slice()
+        {
+            bodies.push(body.as_str());
+            lines.extend(non_empty(line));
+        }
+    }
+    OperationAction::call("authorize", [user, &bodies.join("\n"), &lines.join("\n")])
+}
+
 impl_declared!(AuthorizedKeyResource, KIND.name);
 
 impl Resource for AuthorizedKeyResource {
@@ -189,6 +203,9 @@ impl AuthorizedKeyResource {
 
     /// True if this line of `authorized_keys` has the key, with any options and comment.
     fn is_key_in(&self, line: &str) -> bool {
-        !line.trim_start().starts_with('#') && line.split_ascii_whitespace().any(|word| word == self.body)
+        // Each key asks this of every line, so the quick search comes first.
+        line.contains(&self.body)
+            && !line.trim_start().starts_with('#')
+            && line.split_ascii_whitespace().any(|word| word == self.body)
     }
 }

@@ -25,9 +25,23 @@ pub fn build_key_removal(name: &str) -> Arc<dyn Resource> {
 /// Returns the resource name and the whole line of each key in a user's `authorized_keys`.
 pub fn list_keys(facts: &Facts, user: &str) -> Vec<(String, String)> {
     let content = read_keys(facts, user).unwrap_or_default().to_text();
-    let lines = content.lines().map(str::trim).filter(|line| !line.starts_with('#'));
-    let name_key = |line: &str| parse_public_key(line).map(|(key_type, body)| build_key_name(user, key_type, body));
-    lines.filter_map(|line| Some((name_key(line)?, line.to_owned()))).collect()
+    content.lines().map(str::trim).filter_map(|line| Some((name_key_line(user, line)?, line.to_owned()))).collect()
+}
+
+/// Returns the whole line of the key with this resource name, if its user still has that key.
+pub fn find_key_line(facts: &Facts, name: &str) -> Option<String> {
+    let (user, end_of_key) = (find_key_user(name), name.rsplit_once('…')?.1);
+    let content = read_keys(facts, user)?.to_text();
+
+    // Parsing every line for each of many keys would take long.
+    let mut candidates = content.lines().filter(|line| line.contains(end_of_key)).map(str::trim);
+    candidates.find(|line| name_key_line(user, line).is_some_and(|found| found == name)).map(str::to_owned)
+}
+
+/// Returns the resource name for a trimmed line of `authorized_keys`; `None` if the line has no key.
+fn name_key_line(user: &str, line: &str) -> Option<String> {
+    let (key_type, body) = parse_public_key(line).filter(|_| !line.starts_with('#'))?;
+    Some(build_key_name(user, key_type, body))
 }
 
 impl_declared!(KeyRemoval, "authorized_key");
@@ -83,7 +97,7 @@ impl PartRules for KeyRemoval {
 impl KeyRemoval {
     /// Returns an `authorized_key` with `ensure = "absent"` for the whole key, if the user still has that key.
     fn build_absent_key(&self, facts: &Facts) -> Option<Arc<dyn Resource>> {
-        let (_, line) = list_keys(facts, &self.user).into_iter().find(|(name, _)| name == self.name())?;
+        let line = find_key_line(facts, self.name())?;
         build_absent(self.kind(), &self.user, [("key", &line)]).ok()
     }
 }
