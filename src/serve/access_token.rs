@@ -23,6 +23,8 @@ pub struct AccessToken {
     digest: [u8; 32],
     /// The file or variable that has it.
     pub origin: String,
+    /// Browsers do not keep cookies apart by port, so each process has a name of its own. Its sessions end with it anyway.
+    pub cookie_name: String,
     /// The digest of the code in the login link, until a browser has used it.
     login_code: Mutex<Option<[u8; 32]>>,
     /// By the digest of the session's id, with the time when it ends.
@@ -67,6 +69,7 @@ impl AccessToken {
         (text.chars().count() >= LEAST).then(|| AccessToken {
             digest: hash_text(text),
             origin: origin.to_owned(),
+            cookie_name: format!("suil_{}", create_random_text().unwrap_or_default()),
             login_code: Mutex::default(),
             sessions: Mutex::default(),
         })

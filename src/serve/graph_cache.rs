@@ -1,9 +1,10 @@
 //! Caches the graph of the tree for a few seconds, and those of some revisions.
 
+use super::background_value::BackgroundValue;
 use super::ttl_cache::TtlCache;
 use crate::project::CliContext;
 use crate::project::stacks::host_workspace::HostWorkspace;
-use crate::project::stacks::{layer_options, stack_tree};
+use crate::project::stacks::{layer_options, stack_settings::read_stack_environment, stack_tree};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
 use std::io;
@@ -11,7 +12,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
-use suil_base::core::{CollectMap, Problem, Problems, file_tree::note_revision};
+use suil_base::core::{Cancellation, CollectMap, Mask, Problem, Problems, file_tree::note_revision};
 use suil_base::data;
 use suil_base::git::GitRepository;
 use suil_github::api::repository::Repository;
@@ -20,6 +21,8 @@ use suil_github::server::authentication::VisibleRepos;
 use suil_github::server::served_graphs;
 use suil_github::store::github_server::GithubServer;
 use suil_terraform::graph::{self, Edge, Graph, Stack, StackOrder, Vertex, VertexKind};
+use suil_terraform::stacks::{LeftBehindStack, list_unapplied_stacks, list_undestroyed_stacks};
+use suil_terraform::store::Store;
 
 /// How long a graph of the tree is used.
 const FRESH: Duration = Duration::from_secs(3);
@@ -84,6 +87,12 @@ impl GraphSource {
         }
     }
 
+    /// The last graph of the tree on the disk that could be read.
+    pub fn find_last_good(&self) -> Option<Arc<IndexedGraph>> {
+        let GraphSource::Tree(tree) = self else { return None };
+        tree.last_good.lock().clone()
+    }
+
     /// As [`StackGraphCache::graph_of_revision`].
     pub fn graph_of_revision(&self, name: &str, repo: &str) -> Result<Arc<IndexedGraph>, ApiError> {
         let github = match self {
@@ -114,6 +123,8 @@ pub struct StackGraphCache {
     name: Option<String>,
     context: CliContext,
     last: TtlCache<IndexedGraph>,
+    last_good: Mutex<Option<Arc<IndexedGraph>>>,
+    left_behind: BackgroundValue<Result<Vec<LeftBehindStack>, Problems>>,
     revisions: RevisionGraphs,
 }
 
@@ -143,7 +154,8 @@ impl RevisionGraphs {
 
 impl StackGraphCache {
     pub fn new(root: PathBuf, name: Option<String>, context: CliContext) -> StackGraphCache {
-        StackGraphCache { root, name, context, last: TtlCache::new(FRESH), revisions: RevisionGraphs::default() }
+        let (last_good, left_behind, revisions) = Default::default();
+        StackGraphCache { root, name, context, last: TtlCache::new(FRESH), last_good, left_behind, revisions }
     }
 
     pub fn root(&self) -> &Path {
@@ -152,7 +164,28 @@ impl StackGraphCache {
 
     /// The current graph. Requests during a scan wait for its result.
     pub fn current_graph(&self) -> Result<Arc<IndexedGraph>, Problems> {
-        self.last.get(|| self.scan().map(IndexedGraph::new))
+        let graph = self.last.get(|| self.scan().map(IndexedGraph::new))?;
+        *self.last_good.lock() = Some(graph.clone());
+        Ok(graph)
+    }
+
+    /// The stacks that are not as the tree says. In a large tree, the list may be some seconds old.
+    pub fn list_left_behind(
+        &self,
+        known: Arc<IndexedGraph>,
+        store: Arc<dyn Store>,
+    ) -> Result<Vec<LeftBehindStack>, Problems> {
+        let (root, context) = (self.root.clone(), self.context.clone());
+        let compare = move || {
+            let root = root.canonicalize().map_err(|error| Problem::io("find", &root, &error))?;
+            let environment =
+                read_stack_environment(&root, &known.graph, &Mask::new(), Cancellation::default(), &context)?;
+
+            let mut left = list_unapplied_stacks(&environment, &known.graph, &*store, |_| true)?;
+            left.extend(list_undestroyed_stacks(&environment, &*store)?);
+            Ok(left)
+        };
+        self.left_behind.get(compare).map_or_else(|| Ok(Vec::new()), Arc::unwrap_or_clone)
     }
 
     /// The graph of a revision: a commit, a branch or a tag. The graph contains no nodes. `repo` is the name of the

@@ -1,50 +1,34 @@
-//! Caches the nodes of the workspace, and the runs over them.
+//! Caches the nodes of the workspace with their last runs, and the mistakes in their data.
 
+use super::background_value::BackgroundValue;
+use super::host_run_cache::{CachedHostRun, HostRunCache};
+use super::node_overview::NodeOverview;
 use super::ttl_cache::TtlCache;
-use crate::commands::workspace::describe_node;
+use crate::commands::workspace::validate_workspace::check_workspace;
 use crate::project::CliContext;
-use chrono::{DateTime, Utc};
+use crate::project::workspace::loaded_workspace::LoadedWorkspace;
+use crate::ui::output::problem_to_plain_value;
 use parking_lot::Mutex;
-use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
-use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::core::{
+    Mask, PlainValue, Problem, Problems, parallel_map::parallel_map_in_chunks, problem::ProblemKind,
+};
 use suil_hosts::catalogue::{NodeRow, Workspace};
-use suil_hosts::run::record::facts_folder::find_last_read;
-use suil_hosts::run::record::run_history::{HostRunState, RecordedOutcome, RunSummary};
-use suil_hosts::run::{RunHistory, RunMode, RunRecord};
 
 /// How long the data is used.
-const FRESH: Duration = Duration::from_secs(5);
-/// The number of newest runs in which the last run of a node is searched for.
-const RUNS: usize = 500;
+const FRESH: Duration = Duration::from_secs(2);
+/// The largest number of mistakes that are shown. One mistake in a role may come up for each of its nodes.
+const MISTAKES: usize = 10;
 
-/// A run as it was last read. The record of a run that has ended no longer changes, so it is read only once.
-#[derive(Clone)]
-pub struct CachedHostRun {
-    pub run: RunRecord,
-    pub head: Result<RunSummary, Problem>,
-    pub ends: Vec<(String, RecordedOutcome)>,
-    /// True for an apply or an undo that has begun its work. A plan or a `suil run` repairs no failed apply.
-    decides_state: bool,
-}
-
-/// A node with its facts' age and its last run.
-pub struct NodeOverview {
-    pub row: NodeRow,
-    /// When its facts were last read.
-    pub facts: Option<DateTime<Utc>>,
-    /// The newest run with this node: its index in [`HostSnapshot::runs`], and the node's result.
-    pub last: Option<(usize, RecordedOutcome)>,
-    /// The same for its last apply if that has failed, or else for its newest run if that has failed.
-    pub failure: Option<(usize, RecordedOutcome)>,
-}
-
-/// The cached data.
 pub struct HostSnapshot {
-    /// By name.
+    /// By name. While the list of nodes cannot be read, these are the nodes of the last list that could.
     pub nodes: Vec<NodeOverview>,
+    /// False if that list has never been readable. Then some nodes are missing.
+    pub has_all_nodes: bool,
+    /// Why the list cannot be read.
+    pub problems: Problems,
     /// The newest first.
     pub runs: Vec<Arc<CachedHostRun>>,
 }
@@ -52,13 +36,16 @@ pub struct HostSnapshot {
 pub struct HostCache {
     root: PathBuf,
     context: CliContext,
-    last: TtlCache<HostSnapshot>,
-    ended: Mutex<HashMap<String, Arc<CachedHostRun>>>,
+    snapshot: TtlCache<HostSnapshot>,
+    last_good_nodes: Mutex<Option<Vec<NodeRow>>>,
+    runs: HostRunCache,
+    mistakes: BackgroundValue<PlainValue>,
 }
 
 impl HostCache {
     pub fn new(root: PathBuf, context: CliContext) -> HostCache {
-        HostCache { root, context, last: TtlCache::new(FRESH), ended: Mutex::default() }
+        let (last_good_nodes, runs, mistakes) = Default::default();
+        HostCache { root, context, snapshot: TtlCache::new(FRESH), last_good_nodes, runs, mistakes }
     }
 
     pub fn root(&self) -> &Path {
@@ -66,67 +53,57 @@ impl HostCache {
     }
 
     /// The nodes and their runs.
+    ///
+    /// # Errors
+    /// The folder of the records cannot be read.
     pub fn snapshot(&self) -> Result<Arc<HostSnapshot>, Problems> {
-        self.last.get(|| self.read_snapshot())
+        self.snapshot.get(|| self.read_snapshot())
     }
 
-    /// The modules of a node, with their data and resources. They are not cached.
-    pub fn describe_modules(&self, node: &str) -> Result<PlainValue, Problems> {
-        describe_node::describe_modules(&self.context.load_workspace_without_keys()?, node)
+    /// The server never decrypts a secret.
+    pub fn load_workspace(&self) -> Result<LoadedWorkspace, Problems> {
+        self.context.load_workspace_without_keys()
+    }
+
+    /// The errors that `suil validate` finds. In a large workspace, they may be some seconds old.
+    pub fn list_mistakes(&self, snapshot: &HostSnapshot) -> PlainValue {
+        if !snapshot.problems.is_empty() {
+            return describe_mistakes(&snapshot.problems, &Mask::new());
+        }
+
+        let context = self.context.clone();
+        let validate = move || match context.load_workspace_without_keys() {
+            Ok(loaded) => describe_mistakes(&check_workspace(&context, &loaded).0, &loaded.mask),
+            Err(problems) => describe_mistakes(&problems, &Mask::new()),
+        };
+        self.mistakes.get(validate).map_or_else(|| Vec::new().into(), Arc::unwrap_or_clone)
     }
 
     fn read_snapshot(&self) -> Result<HostSnapshot, Problems> {
-        let rows = Workspace::open(&self.root)?.nodes()?;
-        let history = RunHistory::open(&self.root)?;
-
-        // Frequent plans must not push a failed apply out of sight.
-        let older = if history.all().len() > RUNS {
-            history.list_last_applies().unwrap_or_default()
-        } else {
-            Default::default()
+        let runs = self.runs.read_runs(&self.root)?;
+        let (valid_rows, problems) = match Workspace::open(&self.root) {
+            Ok(workspace) => workspace.valid_nodes(),
+            Err(problems) => (Vec::new(), problems),
         };
-        let is_needed = |(at, run): &(usize, &RunRecord)| *at < RUNS || older.values().any(|apply| apply.run == *run);
-        let runs: Vec<_> =
-            history.all().iter().enumerate().filter(is_needed).map(|(_, run)| self.read_run(run)).collect();
 
-        let (mut newest, mut applied) = (HashMap::new(), HashMap::new());
-        for (number, past) in runs.iter().enumerate() {
-            for (node, end) in &past.ends {
-                newest.entry(node).or_insert((number, end));
-                if past.decides_state {
-                    applied.entry(node).or_insert((number, end));
-                }
-            }
+        let mut last_good = self.last_good_nodes.lock();
+        if problems.is_empty() {
+            *last_good = Some(valid_rows.clone());
         }
+        let rows = last_good.as_ref().unwrap_or(&valid_rows);
 
-        let line = |row: NodeRow| {
-            let [apply, last] =
-                [&applied, &newest].map(|runs| runs.get(&row.name).map(|(number, end)| (*number, (*end).clone())));
-            let failure =
-                apply.filter(|(_, end)| !end.is_done()).or_else(|| last.clone().filter(|(_, end)| end.is_failure()));
-            NodeOverview { facts: find_last_read(&self.root, &row.name), last, failure, row }
-        };
-        let nodes = rows.into_iter().map(line).collect();
-        let known: std::collections::HashSet<&str> = runs.iter().map(|past| past.run.id.as_str()).collect();
-        self.ended.lock().retain(|id, _| known.contains(id.as_str()));
-        Ok(HostSnapshot { nodes, runs })
+        let nodes = parallel_map_in_chunks(rows, |row| NodeOverview::read(&self.root, row, &runs));
+        Ok(HostSnapshot { nodes, has_all_nodes: last_good.is_some(), problems, runs })
     }
+}
 
-    fn read_run(&self, run: &RunRecord) -> Arc<CachedHostRun> {
-        let mut ended = self.ended.lock();
-        if let Some(past) = ended.get(&run.id) {
-            return past.clone();
+fn describe_mistakes(problems: &[Problem], mask: &Mask) -> PlainValue {
+    let mut errors: Vec<&Problem> = Vec::new();
+    for problem in problems.iter().filter(|problem| problem.kind != ProblemKind::Warning) {
+        let is_known = |known: &&Problem| *known == problem || known.place.is_some() && known.place == problem.place;
+        if errors.len() < MISTAKES && !errors.iter().any(is_known) {
+            errors.push(problem);
         }
-
-        let head = run.summary();
-        let decides_state =
-            head.as_ref().is_ok_and(|head| head.mode != RunMode::Command.as_str() && head.state != HostRunState::Going)
-                && run.was_applied().unwrap_or(false);
-        let past =
-            Arc::new(CachedHostRun { run: run.clone(), head, ends: run.outcomes().unwrap_or_default(), decides_state });
-        if past.head.as_ref().is_ok_and(|head| head.state == HostRunState::Ended) {
-            ended.insert(run.id.clone(), past.clone());
-        }
-        past
     }
+    errors.into_iter().map(|problem| problem_to_plain_value(problem, mask)).collect()
 }

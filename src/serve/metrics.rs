@@ -1,5 +1,6 @@
 //! Metrics for Prometheus, and the health check.
 
+use super::attention::AttentionState;
 use super::server_state::ServerState;
 use axum::extract::State;
 use axum::http::header;
@@ -164,6 +165,7 @@ fn collect_metrics(server: &ServerState) -> Result<MetricsText, ApiError> {
     }
     if let Some(hosts) = &server.hosts
         && let Ok(seen) = hosts.snapshot()
+        && seen.has_all_nodes
     {
         text.gauge("nodes", "Nodes of the workspace.", seen.nodes.len() as f64);
         text.gauge(
@@ -171,8 +173,14 @@ fn collect_metrics(server: &ServerState) -> Result<MetricsText, ApiError> {
             "Nodes whose facts were never read.",
             seen.nodes.iter().filter(|one| one.facts.is_none()).count() as f64,
         );
-        let failed = seen.nodes.iter().filter(|one| one.failure.is_some()).count();
-        text.gauge("nodes_failed", "Nodes whose last apply or last run failed or did not complete.", failed as f64);
+        for (name, state, help) in [
+            ("nodes_failed", AttentionState::Failed, "Nodes whose last apply or last run failed or did not complete."),
+            ("nodes_running", AttentionState::Running, "Nodes that a run is changing, or that wait for their turn."),
+            ("nodes_unproven", AttentionState::Unproven, "Nodes with a run whose checks have not passed."),
+            ("nodes_on_hold", AttentionState::Held, "Nodes that are on hold."),
+        ] {
+            text.gauge(name, help, seen.nodes.iter().filter(|node| node.has_state(state)).count() as f64);
+        }
         let oldest = seen.nodes.iter().filter_map(|one| one.facts).min();
         if let Some(oldest) = oldest {
             text.gauge(

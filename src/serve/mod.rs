@@ -4,14 +4,20 @@
 //! its script are in the binary, and all other responses are built from values.
 
 mod access_token;
+mod attention;
+mod background_value;
 mod graph_cache;
 mod host_cache;
+mod host_run_cache;
 mod limited_listener;
+mod login_routes;
 pub mod manage_keys;
 mod metrics;
 mod module_routes;
 mod module_versions;
+mod node_overview;
 mod node_routes;
+mod node_run_routes;
 mod overview;
 mod page_response;
 mod repo_scope;
@@ -19,7 +25,9 @@ pub mod router;
 mod run_routes;
 mod server_state;
 mod setup;
+mod stack_attention;
 mod stack_routes;
+mod stack_words;
 mod ttl_cache;
 
 use crate::commands::CliResult;
@@ -204,6 +212,10 @@ async fn run_server(
         ui::print_warnings(&[plain.help(help)], &suil_base::core::Mask::new());
     }
     crate::project::stop_signals::listen_for_stop_signals(cancellation, || ());
+    // The first reading of many records takes a while, so it does not wait for the first request.
+    let early = server.clone();
+    tokio::task::spawn_blocking(move || early.hosts.as_ref().map(host_cache::HostCache::snapshot));
+
     let router = router::build_router(server);
     let (wished, demanded) = (cancellation.clone(), cancellation.clone());
     let server = axum::serve(limited_listener::LimitedListener::new(listener), router)

@@ -1,70 +1,51 @@
-//! The route for the start page: counts, and problems that need attention.
+//! The route for the start page: counts, and what needs attention.
 
-use super::node_routes::{host_run_to_plain_value, node_to_plain_value};
+use super::attention::{Attention, AttentionState, group_by_state};
+use super::graph_cache::{GraphSource, IndexedGraph};
+use super::host_cache::{HostCache, HostSnapshot};
+use super::node_run_routes::host_run_to_plain_value;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
+use super::stack_attention::{explain_drift, explain_left_behind, explain_lock, list_failed_stacks};
+use super::stack_words::drift_to_plain_value;
+use crate::ui::output::problem_to_plain_value;
+use std::collections::BTreeSet;
 use std::sync::Arc;
-use suil_base::core::{PlainValue, Problem, Problems};
+use suil_base::core::{Mask, PlainValue, Problems};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
 use suil_github::server::authentication::VisibleRepos;
-use suil_terraform::store::{
-    DriftRow, DriftState, ProcessLiveness, StackPhase, StackRunFilter, StackRunMode, StackRunState, Store,
-};
+use suil_terraform::stacks::{LeftBehindStack, list_unfinished_stacks};
+use suil_terraform::store::{DriftRow, DriftState, ProcessLiveness, StackRunFilter, Store, StoreLock};
 
 /// The number of rows of each kind on the first page.
 const FEW: usize = 10;
 
-/// The number of failed applies that are searched for stacks which have not recovered.
-const FAILED_RUNS: u32 = 50;
-
 pub fn get_overview(server: &Arc<ServerState>, visible: VisibleRepos) -> ApiResult {
+    let (infra, stacks) = summarize_stacks(server, &visible)?;
+    let snapshot = server.hosts.as_ref().map(HostCache::snapshot).transpose()?;
+    let hosts = server.hosts.as_ref().zip(snapshot.as_ref()).map(|(hosts, snapshot)| summarize_nodes(hosts, snapshot));
+    let nodes = snapshot.iter().flat_map(|snapshot| &snapshot.nodes).flat_map(|node| &node.attention);
+
     Ok(ApiResponse(PlainValue::from_iter([
         ("name", PlainValue::from(server.name())),
         ("suil", PlainValue::from(env!("CARGO_PKG_VERSION"))),
         ("token", PlainValue::from(server.token.is_some())),
-        ("infra", summarize_stacks(server, &visible)?),
-        ("hosts", summarize_nodes(server)),
+        ("attention", group_by_state(&Vec::from_iter(nodes), &Vec::from_iter(&stacks))),
+        ("infra", infra),
+        ("hosts", PlainValue::from(hosts)),
     ])))
 }
 
-fn problems_to_plain_value(problems: &Problems) -> PlainValue {
-    let told = |problem: &Problem| crate::ui::output::problem_to_plain_value(problem, &suil_base::core::Mask::new());
-    problems.iter().map(told).collect()
-}
-
-/// The summary of stacks. If the tree cannot be read, runs and locks are still shown.
-fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<PlainValue, ApiError> {
-    let indexed_graph = server.tree.first_graph(visible);
-    let repo = indexed_graph.as_ref().map(|known| known.graph.repo.clone()).unwrap_or_default();
-    let mut out = match &indexed_graph {
-        Ok(indexed_graph) => {
-            let own = indexed_graph.own_stacks().count();
-            let mut environments: Vec<&str> =
-                indexed_graph.own_stacks().map(|stack| stack.environment.as_str()).collect();
-            environments.sort_unstable();
-            environments.dedup();
-            PlainValue::from_iter([
-                ("repo", PlainValue::from(&indexed_graph.graph.repo)),
-                ("sha", PlainValue::from(indexed_graph.graph.sha.clone())),
-                ("stacks", PlainValue::from(own)),
-                ("modules", PlainValue::from(indexed_graph.graph.modules.len())),
-                ("edges", PlainValue::from(indexed_graph.graph.edges.len())),
-                ("warnings", PlainValue::from(indexed_graph.graph.warnings.len())),
-                ("environments", PlainValue::from(environments.len())),
-                ("waves", PlainValue::from(indexed_graph.waves.values().max().map_or(0, |last| last + 1))),
-                ("cycles", PlainValue::from(indexed_graph.cycles.len())),
-                ("problems", PlainValue::from(Vec::new())),
-            ])
-        }
-        Err(wrong) => {
-            let none = ["repo", "sha", "stacks", "modules", "edges", "warnings", "environments", "waves", "cycles"];
-            let mut out: PlainValue = none.into_iter().map(|key| (key, PlainValue::Null)).collect();
-            out.set("problems", problems_to_plain_value(wrong));
-            out
-        }
+/// If the tree cannot be read, the summary has its problems and its last good state.
+fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<(PlainValue, Vec<Attention>), ApiError> {
+    let (graph, mut problems) = match server.tree.first_graph(visible) {
+        Ok(graph) => (Some(graph), Problems::new()),
+        Err(problems) => (server.tree.find_last_good(), problems),
     };
+    let repo = graph.as_ref().map(|known| known.graph.repo.clone()).unwrap_or_default();
     let store = server.store()?;
-    let (mut locks, mut drift, mut runs, mut failed) = (Vec::new(), Vec::new(), Vec::new(), 0);
+
+    let (mut locks, mut drift, mut runs, mut attention) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
     if let Some(store) = &store {
         let repos = match server.github() {
             Some(_) => visible.names(),
@@ -76,59 +57,79 @@ fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<Plai
             Some(_) => server.drift(&**store, visible)?,
             None => store.drift(&repo)?,
         };
-        failed = count_failed_stacks(&**store, repos.clone())?;
-        runs = runs_to_plain_value(
-            &**store,
-            &store.runs(&StackRunFilter { repos, limit: Some(FEW as u32), ..StackRunFilter::default() })?,
-        )?;
-    }
-    let drifted: Vec<&DriftRow> = drift.iter().filter(|one| one.state == DriftState::Drifted).collect();
-    out.set("store", store.map(|store| PlainValue::from(shorten_store_path(&store.place(), server))));
-    out.set(
-        "locks",
-        PlainValue::from_iter([
-            ("count", PlainValue::from(locks.len())),
-            (
-                "left_over",
-                PlainValue::from(locks.iter().filter(|lock| lock.liveness() == ProcessLiveness::Gone).count()),
-            ),
-            ("first", locks.iter().take(FEW).map(PlainValue::from_serialize).collect()),
-        ]),
-    );
-    out.set(
-        "drift",
-        PlainValue::from_iter([
-            ("looked_at", PlainValue::from(drift.len())),
-            ("count", PlainValue::from(drifted.len())),
-            (
-                "failed",
-                PlainValue::from(
-                    drift.iter().filter(|one| !matches!(one.state, DriftState::Clean | DriftState::Drifted)).count(),
-                ),
-            ),
-            ("first", drifted.iter().take(FEW).map(PlainValue::from_serialize).collect()),
-        ]),
-    );
-    out.set("failed", failed);
-    out.set("runs", runs);
-    Ok(out)
-}
+        attention = list_failed_stacks(&**store, repos.clone())?;
 
-/// The number of stacks whose last apply has failed.
-fn count_failed_stacks(store: &dyn Store, repos: Option<Vec<String>>) -> Result<usize, Problem> {
-    let (mode, state) = (Some(StackRunMode::Apply), Some(StackRunState::Failed));
-    let mut count = 0;
-    for run in
-        store.runs(&StackRunFilter { repos, mode, state, limit: Some(FAILED_RUNS), ..StackRunFilter::default() })?
-    {
-        for outcome in
-            store.outcomes(&run.id)?.iter().filter(|one| one.phase == StackPhase::Apply && one.error.is_some())
-        {
-            let last = store.last_outcome(&run.repo, &outcome.stack, StackPhase::Apply)?;
-            count += usize::from(last.is_some_and(|last| last.run == run.id));
+        let newest = store.runs(&StackRunFilter { repos, limit: Some(FEW as u32), ..StackRunFilter::default() })?;
+        runs = runs_to_plain_value(&**store, &newest)?;
+    }
+
+    let failed = BTreeSet::from_iter(attention.iter().map(|stack| stack.name.clone()));
+    let mut summary = summarize_graph(graph.as_deref());
+    summary.set("failed", attention.len());
+    if let Some((graph, store)) = graph.as_ref().zip(store.as_ref()).filter(|_| problems.is_empty()) {
+        match list_left_behind(server, graph, store) {
+            Ok(left) => {
+                attention.extend(left.iter().filter(|stack| !failed.contains(&stack.key)).map(explain_left_behind))
+            }
+            Err(found) => problems = found,
         }
     }
-    Ok(count)
+    attention.extend(drift.iter().filter_map(explain_drift).chain(locks.iter().map(explain_lock)));
+
+    summary
+        .set("problems", problems.iter().map(|one| problem_to_plain_value(one, &Mask::new())).collect::<PlainValue>());
+    summary.set("store", store.map(|store| PlainValue::from(shorten_store_path(&store.place(), server))));
+    summary.set("locks", summarize_locks(&locks));
+    summary.set("drift", summarize_drift(&drift));
+    summary.set("runs", runs);
+    Ok((summary, attention))
+}
+
+fn list_left_behind(
+    server: &ServerState,
+    graph: &Arc<IndexedGraph>,
+    store: &Arc<dyn Store>,
+) -> Result<Vec<LeftBehindStack>, Problems> {
+    match &server.tree {
+        GraphSource::Tree(tree) => tree.list_left_behind(graph.clone(), store.clone()),
+        GraphSource::Github(_) => Ok(list_unfinished_stacks(&graph.graph, &**store)?),
+    }
+}
+
+/// Without a graph, all values are null.
+fn summarize_graph(known: Option<&IndexedGraph>) -> PlainValue {
+    let count = |count: fn(&IndexedGraph) -> usize| PlainValue::from(known.map(count));
+    PlainValue::from_iter([
+        ("repo", PlainValue::from(known.map(|known| known.graph.repo.clone()))),
+        ("sha", PlainValue::from(known.and_then(|known| known.graph.sha.clone()))),
+        ("stacks", count(|known| known.own_stacks().count())),
+        ("modules", count(|known| known.graph.modules.len())),
+        ("edges", count(|known| known.graph.edges.len())),
+        ("warnings", count(|known| known.graph.warnings.len())),
+        ("environments", count(|known| BTreeSet::from_iter(known.own_stacks().map(|stack| &stack.environment)).len())),
+        ("waves", count(|known| known.waves.values().max().map_or(0, |last| last + 1))),
+        ("cycles", count(|known| known.cycles.len())),
+    ])
+}
+
+fn summarize_locks(locks: &[StoreLock]) -> PlainValue {
+    let left_over = locks.iter().filter(|lock| lock.liveness() == ProcessLiveness::Gone);
+    PlainValue::from_iter([
+        ("count", PlainValue::from(locks.len())),
+        ("left_over", PlainValue::from(left_over.count())),
+        ("first", locks.iter().take(FEW).map(PlainValue::from_serialize).collect()),
+    ])
+}
+
+fn summarize_drift(drift: &[DriftRow]) -> PlainValue {
+    let drifted = || drift.iter().filter(|one| one.state == DriftState::Drifted);
+    let unchecked = drift.iter().filter(|one| !matches!(one.state, DriftState::Clean | DriftState::Drifted));
+    PlainValue::from_iter([
+        ("looked_at", PlainValue::from(drift.len())),
+        ("count", PlainValue::from(drifted().count())),
+        ("failed", PlainValue::from(unchecked.count())),
+        ("first", drifted().take(FEW).map(drift_to_plain_value).collect()),
+    ])
 }
 
 /// The path of the store, relative to the root of the tree.
@@ -137,36 +138,17 @@ fn shorten_store_path(place: &str, server: &ServerState) -> String {
     std::path::Path::new(place).strip_prefix(root).map_or_else(|_| place.to_owned(), |path| path.display().to_string())
 }
 
-/// The summary of nodes; null without a workspace.
-fn summarize_nodes(server: &ServerState) -> PlainValue {
-    let Some(hosts) = &server.hosts else { return PlainValue::Null };
-    match hosts.snapshot() {
-        Err(wrong) => PlainValue::from_iter([
-            ("nodes", PlainValue::Null),
-            ("never_read", PlainValue::Null),
-            ("failed", PlainValue::Null),
-            ("differing", PlainValue::Null),
-            ("first", PlainValue::from(Vec::new())),
-            ("runs", PlainValue::from(Vec::new())),
-            ("problems", problems_to_plain_value(&wrong)),
-        ]),
-        Ok(seen) => {
-            let last_ends = seen.nodes.iter().filter_map(|one| Some(&one.last.as_ref()?.1));
-            let failed: Vec<_> = seen.nodes.iter().filter(|one| one.failure.is_some()).collect();
-            PlainValue::from_iter([
-                ("nodes", PlainValue::from(seen.nodes.len())),
-                ("never_read", PlainValue::from(seen.nodes.iter().filter(|one| one.facts.is_none()).count())),
-                ("failed", PlainValue::from(failed.len())),
-                (
-                    "differing",
-                    PlainValue::from(
-                        last_ends.filter(|end| end.planned > 0 && !end.is_done() && !end.is_failure()).count(),
-                    ),
-                ),
-                ("first", failed.iter().take(FEW).map(|one| node_to_plain_value(one, &seen)).collect()),
-                ("runs", seen.runs.iter().take(FEW).map(|past| host_run_to_plain_value(past)).collect()),
-                ("problems", PlainValue::from(Vec::new())),
-            ])
-        }
-    }
+fn summarize_nodes(hosts: &HostCache, snapshot: &HostSnapshot) -> PlainValue {
+    let count = |count: usize| PlainValue::from(snapshot.has_all_nodes.then_some(count));
+    let with_state = |state| snapshot.nodes.iter().filter(move |node| node.has_state(state));
+
+    PlainValue::from_iter([
+        ("nodes", count(snapshot.nodes.len())),
+        ("never_read", count(snapshot.nodes.iter().filter(|one| one.facts.is_none()).count())),
+        ("failed", count(with_state(AttentionState::Failed).count())),
+        ("differing", count(with_state(AttentionState::Differs).count())),
+        ("first", with_state(AttentionState::Failed).take(FEW).map(|node| node.to_plain_value()).collect()),
+        ("runs", snapshot.runs.iter().take(FEW).map(|past| host_run_to_plain_value(past)).collect()),
+        ("problems", hosts.list_mistakes(snapshot)),
+    ])
 }

@@ -1,33 +1,21 @@
 //! The routes of the server, authentication, and the headers of all responses.
 
-use super::access_token::AccessToken;
-use super::page_response::respond_with_page;
+use super::login_routes::{WRONG, find_login_path, get_app, get_login, has_session, log_in, log_out};
 use super::server_state::ServerState;
-use super::{metrics, module_routes, node_routes, overview, repo_scope, run_routes, stack_routes};
-use crate::ui::page;
-use axum::body::{Body, to_bytes};
+use super::{metrics, module_routes, node_routes, node_run_routes, overview, repo_scope, run_routes, stack_routes};
 use axum::extract::{FromRequestParts, Request, State};
-use axum::http::{HeaderMap, Method, StatusCode, header};
+use axum::http::{Method, header};
 use axum::middleware::{Next, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect, Response};
 use axum::routing::{MethodRouter, get};
 use axum::{Extension, Router};
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, LazyLock};
-use std::time::Duration;
+use std::sync::Arc;
 use suil_base::core::PlainValue;
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
-use suil_github::http::headers::{find_cookie, set_headers};
+use suil_github::http::headers::set_headers;
 use suil_github::server::authentication::{ApiCaller, VisibleRepos};
 use suil_github::server::{authentication, github_routes, served_graphs};
-
-const COOKIE: &str = "suil";
-/// The longest form that is accepted, in bytes.
-const FORM: usize = 4096;
-/// The delay before the response to a wrong token.
-const WRONG: Duration = Duration::from_millis(400);
-
-static APP: LazyLock<page::HtmlPage> = LazyLock::new(page::render_app_page);
 
 pub fn build_router(server: Arc<ServerState>) -> Router {
     let open = Router::new()
@@ -58,8 +46,10 @@ pub fn build_router(server: Arc<ServerState>) -> Router {
         .route("/v1/nodes", get_blocking(node_routes::list_nodes))
         .route("/v1/nodes/{name}", get_blocking(node_routes::get_node))
         .route("/v1/nodes/{name}/modules", get_blocking(node_routes::list_node_modules))
-        .route("/v1/node-runs", get_blocking(node_routes::list_host_runs))
-        .route("/v1/node-runs/{id}", get_blocking(node_routes::get_host_run))
+        .route("/v1/nodes/{name}/values/{key}", get_blocking(node_routes::explain_node_value))
+        .route("/v1/node-runs", get_blocking(node_run_routes::list_host_runs))
+        .route("/v1/node-runs/{id}", get_blocking(node_run_routes::get_host_run))
+        .route("/v1/node-runs/{id}/groups", get_blocking(node_run_routes::list_run_groups))
         .layer(from_fn_with_state(server.clone(), repo_scope::limit_to_repository));
     let [github_open, github_closed] = server.github_api.clone().map(github_routes::build_routes).unwrap_or_default();
     let (open, closed) = (open.merge(github_open), closed.merge(github_closed));
@@ -136,15 +126,17 @@ async fn authenticate_request(State(server): State<Arc<ServerState>>, request: R
         tokio::time::sleep(WRONG).await;
         return ApiError::unauthorized().into_response();
     }
-    let has_session = |session| server.token.as_ref().is_some_and(|token| token.has_session(session));
-    if find_session(request.headers()).is_some_and(has_session) && is_reading(request.method()) {
+    if server.token.as_ref().is_some_and(|token| has_session(token, request.headers())) && is_reading(request.method())
+    {
         return next.run(request).await;
     }
+
+    // The page has no data, so a browser gets it without a session. Only its script can take the address behind `#` along
+    // to the login. Its requests also have the cookie that a link from another site lacks.
+    let accepted = request.headers().get(header::ACCEPT).and_then(|types| types.to_str().ok());
     match request.uri().path() {
-        "/" if server.github().is_some_and(|github| github.settings.oauth.is_some()) => {
-            Redirect::to("/auth/login").into_response()
-        }
-        "/" => Redirect::to("/login").into_response(),
+        "/" if accepted.is_some_and(|types| types.contains("text/html")) => next.run(request).await,
+        "/" => Redirect::to(find_login_path(&server)).into_response(),
         _ => ApiError::unauthorized().into_response(),
     }
 }
@@ -160,80 +152,6 @@ async fn get_health(State(server): State<Arc<ServerState>>) -> Response {
 /// The token and its sessions are only for reading.
 fn is_reading(method: &Method) -> bool {
     matches!(*method, Method::GET | Method::HEAD)
-}
-
-/// The session id in the cookie.
-fn find_session(headers: &HeaderMap) -> Option<&str> {
-    find_cookie(headers, COOKIE)
-}
-
-async fn get_app() -> Response {
-    respond_with_page(&APP)
-}
-
-fn respond_with_login(server: &ServerState, is_wrong: bool) -> Response {
-    let has_github = server.github().is_some_and(|github| github.settings.oauth.is_some());
-    let has_token = server.token.is_some() || !has_github;
-    respond_with_page(&page::render_login_page(page::LoginChoices { has_github, has_token, is_wrong }))
-}
-
-async fn get_login(State(server): State<Arc<ServerState>>, request: Request) -> Result<Response, ApiError> {
-    let Some(token) = &server.token else { return Ok(respond_with_login(&server, false)) };
-
-    let code = request.uri().query().and_then(|query| query.strip_prefix("code="));
-    if code.is_some_and(|code| token.use_login_code(code)) {
-        return begin_session(token, request.headers());
-    }
-    if find_session(request.headers()).is_some_and(|session| token.has_session(session)) {
-        return Ok(Redirect::to("/").into_response());
-    }
-    Ok(respond_with_login(&server, false))
-}
-
-/// Reads the token from the form.
-async fn log_in(State(server): State<Arc<ServerState>>, request: Request) -> Result<Response, ApiError> {
-    let Some(token) = &server.token else {
-        return Err(ApiError::forbidden("this server has no token for the browser; sign in at /auth/login"));
-    };
-
-    let (head, body) = request.into_parts();
-    if !token.matches(read_token_field(body).await?.trim()) {
-        tokio::time::sleep(WRONG).await;
-        return Ok((StatusCode::FORBIDDEN, respond_with_login(&server, true)).into_response());
-    }
-    begin_session(token, &head.headers)
-}
-
-/// Sets a cookie that browsers only send from this site.
-fn begin_session(token: &AccessToken, headers: &HeaderMap) -> Result<Response, ApiError> {
-    let session = token.begin_session().ok_or_else(|| ApiError::internal("the system's random numbers failed"))?;
-    let is_secure = headers.get("x-forwarded-proto").is_some_and(|proto| proto == "https");
-
-    let secure = if is_secure { "; Secure" } else { "" };
-    let cookie = format!("{COOKIE}={session}; Path=/; HttpOnly; SameSite=Strict; Max-Age=43200{secure}");
-    Ok(([(header::SET_COOKIE, cookie)], Redirect::to("/")).into_response())
-}
-
-async fn log_out(State(server): State<Arc<ServerState>>, headers: HeaderMap) -> Response {
-    if let (Some(token), Some(session)) = (&server.token, find_session(&headers)) {
-        token.end_session(session);
-    }
-    let cookie = format!("{COOKIE}=; Path=/; HttpOnly; SameSite=Strict; Max-Age=0");
-    ([(header::SET_COOKIE, cookie)], Redirect::to("/login")).into_response()
-}
-
-/// The field `token` of a form.
-async fn read_token_field(body: Body) -> Result<zeroize::Zeroizing<String>, ApiError> {
-    let bytes = to_bytes(body, FORM).await.map_err(|_| ApiError::too_large())?;
-    let text = std::str::from_utf8(&bytes).map_err(|_| ApiError::invalid("the form is not text"))?;
-    let field = text.split('&').find_map(|pair| pair.strip_prefix("token="));
-    let field = field.ok_or_else(|| ApiError::invalid("the form has no field `token`"))?;
-    Ok(zeroize::Zeroizing::new(decode_form_value(field)))
-}
-
-/// Decodes a value of a form.
-fn decode_form_value(text: &str) -> String {
-    percent_encoding::percent_decode_str(&text.replace('+', " ")).decode_utf8_lossy().into_owned()
 }
 
 /// Tells whether the server requires a token, who signed in, and which repositories the caller may see.
@@ -288,19 +206,5 @@ mod tests {
         ] {
             assert!(!is_own_host(strange, &names), "{strange}");
         }
-    }
-
-    #[test]
-    fn a_form_is_read_as_browsers_write_it() {
-        assert_eq!(decode_form_value("a%2Bb+c%25%zz%4"), "a+b c%%zz%4");
-        assert_eq!(decode_form_value("%C3%A9"), "é");
-    }
-
-    #[test]
-    fn the_session_is_found_among_other_cookies() {
-        let mut headers = HeaderMap::new();
-        assert_eq!(find_session(&headers), None);
-        headers.insert(header::COOKIE, header::HeaderValue::from_static("xsuil=1; suil=abc; suil2=2"));
-        assert_eq!(find_session(&headers), Some("abc"));
     }
 }

@@ -2,6 +2,7 @@
 
 use super::server_state::ServerState;
 use super::stack_routes;
+use super::stack_words::{find_next_command, outcome_to_plain_value};
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
@@ -121,12 +122,17 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
     }
     let counts = store.counts(&[id.to_owned()])?;
     let jobs = server.github().map(|github| LoadedRun::load(&*store, &github.database, run.clone())).transpose()?;
-    let stacks = store.stacks(id)?.into_iter().map(|stack| {
+    let stacks = store.stacks(id)?;
+    let next_command = find_next_command(&run, &stacks);
+    let stacks = stacks.into_iter().map(|stack| {
         let mut row = PlainValue::from_serialize(&stack);
         if let Some(log) = jobs.as_ref().and_then(|jobs| jobs.find_log(&stack.stack)) {
             row.set("log", PlainValue::from(log));
         }
-        row.set("phases", PlainValue::from_serialize(&phases.remove(&stack.stack).unwrap_or_default()));
+        row.set(
+            "phases",
+            phases.get(&stack.stack).into_iter().flatten().map(outcome_to_plain_value).collect::<PlainValue>(),
+        );
         row.set("checks", PlainValue::from_serialize(&checks.remove(&stack.stack).unwrap_or_default()));
         row
     });
@@ -134,6 +140,7 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
     let mut whole = run.to_plain_value(counts.get(id).map_or(&Vec::new(), |counts| counts));
     let counts = whole.get("stacks").cloned().unwrap_or_default();
     whole.set("counts", counts);
+    whole.set("next_command", next_command);
     whole.set("stacks", stacks);
     Ok(whole)
 }

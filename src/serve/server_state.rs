@@ -4,6 +4,7 @@ use super::access_token::AccessToken;
 use super::graph_cache::{GraphSource, IndexedGraph};
 use super::host_cache::HostCache;
 use super::module_versions::{ModuleVersionCheck, ModuleVersions};
+use super::node_run_routes::LastReport;
 use axum::http::StatusCode;
 use parking_lot::Mutex;
 use std::collections::BTreeMap;
@@ -25,6 +26,7 @@ pub struct ServerState {
     pub github_api: Option<Arc<GithubApi>>,
     /// `None` without a workspace: then only stacks are shown.
     pub hosts: Option<HostCache>,
+    pub last_report: LastReport,
     pub lag: ModuleVersionCheck,
     pub token: Option<AccessToken>,
     /// Accepted host names, besides addresses.
@@ -54,6 +56,7 @@ impl ServerState {
             tree,
             github_api,
             hosts,
+            last_report: LastReport::default(),
             lag: ModuleVersionCheck::new(offline),
             token,
             names,
@@ -94,13 +97,15 @@ impl ServerState {
     pub fn repo_names(&self, visible: &VisibleRepos) -> Result<Option<Vec<String>>, ApiError> {
         match self.github() {
             Some(_) => Ok(visible.names()),
-            None => Ok(self.repo_filter(&self.current_graph()?.graph.repo).map(|repo| vec![repo.to_lowercase()])),
+            None => {
+                Ok(self.repo_filter(&self.find_last_good_graph()?.graph.repo).map(|repo| vec![repo.to_lowercase()]))
+            }
         }
     }
 
     /// The latest drift results that a caller may see.
     pub fn drift(&self, store: &dyn Store, visible: &VisibleRepos) -> Result<Vec<DriftRow>, ApiError> {
-        let Some(github) = self.github() else { return Ok(store.drift(&self.current_graph()?.graph.repo)?) };
+        let Some(github) = self.github() else { return Ok(store.drift(&self.find_last_good_graph()?.graph.repo)?) };
         let repos = served_graphs::list_visible(github, visible)?;
         Ok(repos.iter().map(|repo| store.drift(&repo.name)).collect::<Result<Vec<_>, _>>()?.concat())
     }
@@ -143,6 +148,11 @@ impl ServerState {
     /// The current graph.
     pub fn current_graph(&self) -> Result<Arc<IndexedGraph>, ApiError> {
         self.tree.graph(&VisibleRepos::default(), None)
+    }
+
+    /// The same, or the last good graph while the tree has a mistake. The rows of the store are true either way.
+    pub fn find_last_good_graph(&self) -> Result<Arc<IndexedGraph>, ApiError> {
+        self.current_graph().or_else(|error| self.tree.find_last_good().ok_or(error))
     }
 
     /// The known versions of modules. If they are out of date, they are checked in the background for later requests.

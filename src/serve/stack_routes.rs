@@ -3,6 +3,7 @@
 use super::graph_cache::IndexedGraph;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
+use super::stack_words::{drift_to_plain_value, outcome_to_plain_value};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -128,7 +129,7 @@ pub fn get_graph(
         waves: &indexed_graph.waves,
         cycles: &indexed_graph.cycles,
         locks: PlainValue::from_serialize(&locks),
-        drift: PlainValue::from_serialize(&drift),
+        drift: drift.iter().map(drift_to_plain_value).collect(),
         run,
     };
     Ok(SerializedResponse(&drawn).into_response())
@@ -159,7 +160,7 @@ impl StackStoreRows {
         row.set("id", self.seen.get(key).map(|seen| PlainValue::from(&seen.id)));
         row.set("seen", self.seen.get(key).map(PlainValue::from_serialize));
         row.set("lock", self.locks.get(key).map(PlainValue::from_serialize));
-        row.set("drift", self.drift.get(key).map(PlainValue::from_serialize));
+        row.set("drift", self.drift.get(key).map(drift_to_plain_value));
         row
     }
 }
@@ -262,14 +263,14 @@ fn read_stack(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<
         last.set(
             phase.word(),
             outcome.map(|outcome: StackOutcome| {
-                let mut told = PlainValue::from_serialize(&outcome);
+                let mut told = outcome_to_plain_value(&outcome);
                 told.set("run", &outcome.run);
                 told
             }),
         );
     }
     if let Some(store) = &store {
-        history = store.drift_history(&repo, &key, 20)?.iter().map(PlainValue::from_serialize).collect();
+        history = store.drift_history(&repo, &key, 20)?.iter().map(drift_to_plain_value).collect();
         let filter = StackRunFilter {
             repo: server.repo_filter(&repo),
             stack: Some(key.clone()),
@@ -318,5 +319,5 @@ pub fn list_drift(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, Qu
         None => one.stack.clone(),
     };
     found.order_by_key(name);
-    page.paginate(found, name, PlainValue::from_serialize).into_api_result("drift")
+    page.paginate(found, name, drift_to_plain_value).into_api_result("drift")
 }

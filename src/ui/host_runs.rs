@@ -2,6 +2,7 @@
 
 pub mod run_details;
 mod run_diff;
+pub mod run_words;
 
 pub use run_details::render_run;
 pub use run_diff::render_difference;
@@ -50,7 +51,7 @@ pub fn format_outcome(head: &RunSummary) -> String {
             let counts: Vec<String> = head.counts.iter().map(|(word, n)| format!("{n} {word}")).collect();
             counts.join(", ")
         }
-        state => state.as_str().to_owned(),
+        _ => head.judge().to_owned(),
     }
 }
 

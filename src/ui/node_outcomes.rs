@@ -34,6 +34,17 @@ pub fn render<'a>(outcomes: impl IntoIterator<Item = (&'a str, &'a NodeOutcome)>
     out
 }
 
+/// What follows the number of a node's operations, such as `; recovered`.
+pub fn format_health(health: Option<NodeHealth>, has_failed: bool) -> &'static str {
+    match health {
+        Some(NodeHealth::Works) if has_failed => "; still works",
+        Some(NodeHealth::Works) | None => "",
+        Some(NodeHealth::Recovered) => "; recovered",
+        Some(NodeHealth::Broken) => "; broken",
+        Some(NodeHealth::Unproven) => "; unproven",
+    }
+}
+
 /// How the run ended for a node.
 #[derive(PartialEq, Eq)]
 struct NodeEnd {
@@ -67,13 +78,7 @@ impl NodeEnd {
             }
         };
 
-        steps += match outcome.health() {
-            Some(NodeHealth::Works) if outcome.is_failure() => "; still works",
-            Some(NodeHealth::Works) | None => "",
-            Some(NodeHealth::Recovered) => "; recovered",
-            Some(NodeHealth::Broken) => "; broken",
-            Some(NodeHealth::Unproven) => "; unproven",
-        };
+        steps += format_health(outcome.health(), outcome.is_failure());
         NodeEnd { state, steps }
     }
 

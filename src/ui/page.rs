@@ -4,6 +4,7 @@
 //! everything else. Data is included as JSON that cannot end its `<script>` element.
 
 use base64::prelude::{BASE64_STANDARD, Engine};
+use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Serialize;
 use sha2::{Digest, Sha256};
 use suil_base::core::hidden_characters::is_hidden;
@@ -20,7 +21,20 @@ const DRAWING: [&str; 6] = [
     include_str!("page/graph.js"),
 ];
 const EXPORT: &str = include_str!("page/export.js");
-const APP: &str = include_str!("page/app.js");
+/// The last one starts the page.
+const APP: [&str; 11] = [
+    include_str!("page/api.js"),
+    include_str!("page/address.js"),
+    include_str!("page/pieces.js"),
+    include_str!("page/lists.js"),
+    include_str!("page/overview_view.js"),
+    include_str!("page/stack_views.js"),
+    include_str!("page/stack_run_views.js"),
+    include_str!("page/node_views.js"),
+    include_str!("page/node_run_views.js"),
+    include_str!("page/access_view.js"),
+    include_str!("page/app.js"),
+];
 const ICON: &str = "data:image/svg+xml,%3Csvg xmlns='http://www.w3.org/2000/svg' viewBox='0 0 16 16'%3E%3Ccircle cx='8' cy='8' \
                     r='6.5' fill='none' stroke='%231f6feb' stroke-width='2'/%3E%3Ccircle cx='8' cy='8' r='2.6' fill='%231f6feb'/%3E%3C/svg%3E";
 
@@ -59,14 +73,14 @@ pub fn render_graph_page(graph: &Graph, affected: Option<&AffectedSet>) -> Strin
     render_document(&title, &meta, &body)
 }
 
-/// The page of `suil serve`, which connects only to its own server.
-pub fn render_app_page() -> HtmlPage {
-    let script = join_scripts(&[&DRAWING[..], &[APP]].concat());
+/// The page of `suil serve`, which connects only to its own server. Without a session, it goes to `login_path`.
+pub fn render_app_page(login_path: &str) -> HtmlPage {
+    let script = join_scripts(&[&DRAWING[..], &APP].concat());
     let rest = "default-src 'none'; connect-src 'self'; img-src data:; form-action 'self'; base-uri 'none'; \
                 frame-ancestors 'none'";
     let body = format!(
         "<noscript>This page needs JavaScript; /v1/overview has the same data as JSON.</noscript>\n<div \
-         id=\"page\"></div>\n<script>{script}</script>"
+         id=\"page\" data-login=\"{login_path}\"></div>\n<script>{script}</script>"
     );
     HtmlPage { html: render_document("suil", "", &body), policy: build_policy(rest, &script) }
 }
@@ -80,12 +94,14 @@ pub struct LoginChoices {
     pub is_wrong: bool,
 }
 
-/// The login page.
-pub fn render_login_page(choices: LoginChoices) -> HtmlPage {
+/// The login page, which leads on to the path `next`.
+pub fn render_login_page(choices: LoginChoices, next: &str) -> HtmlPage {
+    let query = format!("?next={}", utf8_percent_encode(next, NON_ALPHANUMERIC));
+    let github_link = format!("<a class=\"main\" href=\"/auth/login{query}\">Sign in with GitHub</a>");
     let rest = "default-src 'none'; img-src data:; form-action 'self'; base-uri 'none'; frame-ancestors 'none'";
     let parts = [
         // A link, since the policy does not let a form lead to GitHub.
-        (choices.has_github, "<a class=\"main\" href=\"/auth/login\">Sign in with GitHub</a>"),
+        (choices.has_github, github_link.as_str()),
         (choices.is_wrong, "<p class=\"warning\" role=\"alert\">The token is wrong.</p>"),
         (
             choices.has_token,
@@ -96,7 +112,7 @@ pub fn render_login_page(choices: LoginChoices) -> HtmlPage {
     ];
     let parts: String = parts.into_iter().filter_map(|(is_shown, html)| is_shown.then_some(html)).collect();
     let body = format!(
-        "<div id=\"page\"><form class=\"login\" method=\"post\" action=\"/login\"><span class=\"brand\">suil</span>{parts}</form></div>"
+        "<div id=\"page\"><form class=\"login\" method=\"post\" action=\"/login{query}\"><span class=\"brand\">suil</span>{parts}</form></div>"
     );
     HtmlPage { html: render_document("Log in to suil", "", &body), policy: build_policy(rest, "") }
 }

@@ -1,23 +1,22 @@
 //! Reports of a run for other programs: JUnit for test results, Markdown for a comment on a pull request.
 //!
-//! They are built from the record, so a report right after the run and a later one are the same, except for contents
-//! that the record does not have.
+//! They are built from the record, so a report right after the run and a later one are the same.
 
 pub mod junit;
 pub mod markdown;
 
-use crate::ui::plan::OperationDetails;
 use suil_base::core::{Mask, Problem};
 
 /// The subject of a report.
 pub enum ReportSubject<'a> {
     Run {
         story: &'a suil_hosts::run::record::run_history::RunReport,
-        /// The text below each operation, if more is known than in the record.
-        details: &'a OperationDetails,
     },
     /// Nothing ran: because of problems, or because there was nothing to do.
-    Problems { problems: &'a [Problem], mask: &'a Mask },
+    Problems {
+        problems: &'a [Problem],
+        mask: &'a Mask,
+    },
 }
 
 impl ReportSubject<'_> {

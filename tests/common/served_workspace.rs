@@ -389,7 +389,10 @@ fn drifts(store: &dyn Store, now: DateTime<Utc>) {
         stack: key,
         state,
         summary: ChangeCounts { changes: adds, ..ChangeCounts::default() },
-        addresses: ChangedAddresses::default(),
+        addresses: ChangedAddresses {
+            changes: (0..adds).map(|number| format!("aws_subnet.private[{number}]")).collect(),
+            ..ChangedAddresses::default()
+        },
         error: (state == DriftState::Failed).then(|| "Error: no valid credential sources found".to_owned()),
         commit: None,
         run: None,

@@ -104,6 +104,10 @@ impl WebServer {
         HttpReply { status, head: head.to_owned(), body: body.to_owned() }
     }
 
+    pub fn send_signal(&self, signal: rustix::process::Signal) {
+        super::signals::send_signal(&self.child, signal);
+    }
+
     /// Sends a signal and returns the exit code; fails if the server does not end in time.
     pub fn end(mut self, signal: &str) -> Option<i32> {
         let pid = self.child.id().to_string();

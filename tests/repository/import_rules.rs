@@ -65,7 +65,7 @@ const CRATES: &[(&str, &[Room])] = &[
                 ],
             ),
             ("absent_facts", &["shared", "packages"]),
-            ("compare", &["shared", "packages", "files", "machine"]),
+            ("compare", &["shared", "packages", "files", "machine", "accounts"]),
             ("merge_declarations", &["shared"]),
             ("removal", &["shared", "kinds"]),
             ("used_resources", &["shared", "databases", "files", "accounts", "fetch", "services", "packages"]),

@@ -11,12 +11,13 @@ const EXCEPTIONS: &[&str] = &[
     // They avoid printing a name or a fingerprint twice.
     "crates/hosts/src/node/transport/server_key.rs",
     "crates/import/src/ansible/inventory_reader.rs",
-    "src/ui/host_runs/run_details.rs",
+    "src/ui/host_runs/run_words.rs",
     "src/ui/plan/brief_details.rs",
     "src/ui/plan/mod.rs",
     // They compare two texts of the same origin, whatever their wording is.
     "crates/hosts/src/run/record/run_history/run_difference.rs",
     "src/commands/workspace/validate_workspace.rs",
+    "src/ui/host_runs/run_details.rs",
     // It finds a shared constant, which passes through the template engine as text.
     "crates/terraform/src/layer/lint/mod.rs",
     // It removes a made-up key from a message, and decides nothing.

@@ -33,7 +33,6 @@ mod large_runs;
 mod large_trees;
 mod leftovers;
 mod links_of_users;
-mod local_fleet;
 mod many_edits;
 mod masked_output;
 mod module_collectors;

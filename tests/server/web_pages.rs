@@ -2,5 +2,8 @@
 
 mod graph_page;
 mod manual_site;
+mod node_pages;
+mod page_behaviour;
+mod page_steps;
 mod serve_page;
 mod web_driver;

@@ -6,7 +6,7 @@ use super::print_outcomes::{OutcomeView, RunNodes};
 use super::{plan_file, report_file};
 use crate::commands::{confirm_apply::confirm_apply, pager};
 use crate::project::CliContext;
-use crate::ui::plan::{OperationDetails, PlanForm};
+use crate::ui::plan::PlanForm;
 use crate::ui::{self, ExitKind, OutputFormat, Paint, node_problems::combine_problems};
 use suil_base::core::plural::format_count;
 use suil_base::core::{PlainValue, Problem, Problems, clock};
@@ -27,9 +27,8 @@ pub struct ApplyTerminal<'a> {
     pub exit: ExitKind,
     /// True if at least one round was confirmed and applied.
     pub has_applied: bool,
-    /// The nodes of the current round, and the texts of its operations for the reports.
+    /// The nodes of the current round.
     nodes: RunNodes,
-    details: OperationDetails,
     /// The report of all rounds so far.
     report: Option<RunReport>,
     /// The result of writing the file of `--out`.
@@ -44,7 +43,6 @@ impl<'a> ApplyTerminal<'a> {
             exit: ExitKind::Done,
             has_applied: false,
             nodes: RunNodes::default(),
-            details: OperationDetails::new(),
             report: None,
             plan_file: None,
         }
@@ -125,7 +123,6 @@ impl ApplyFrontend for ApplyTerminal<'_> {
 
     fn show_plan(&mut self, driver: &HostDriver, round: &PlannedRound) -> Result<(), Problem> {
         let plan = &round.planned_run.plan;
-        self.details = report_file::render_details(&self.options.planning.reports, plan, driver.mask());
         let addresses =
             round.connections.iter().filter_map(|(node, known)| Some((node.clone(), known.get("ssh_host")?.clone())));
         let changing = plan.nodes_with_work().map(str::to_owned).collect();
@@ -178,7 +175,7 @@ impl ApplyFrontend for ApplyTerminal<'_> {
             .take()
             .into_iter()
             .fold(recorder.to_record().report()?, |next, earlier| earlier.merge_next(next));
-        report_file::write(files, self.report.insert(report), &self.details)
+        report_file::write(files, self.report.insert(report))
     }
 
     fn show_result(&mut self, driver: &HostDriver, result: RoundResult<'_>) -> Result<(), Problems> {

@@ -7,16 +7,18 @@ use crate::project::invocation::format_user_at_host;
 use crate::project::workspace::{digest_key, loaded_workspace::LoadedWorkspace};
 use crate::project::{CliContext, SelectionArgs, Settings, invocation::describe_invocation};
 use crate::project::{node_layers::NodeLayers, stop_signals::listen_for_stop_signals};
-use crate::ui::{self, Paint, host_progress::HostProgressView};
+use crate::ui::{self, Paint, host_progress::HostProgressView, plan::recorded_details};
 use std::sync::Arc;
 use std::time::Duration;
 use suil_base::core::OriginalVerb;
 use suil_base::core::{Cancellation, Mask, Problem, Problems};
 use suil_hosts::catalogue::Catalogue;
 use suil_hosts::node::HostKey;
+use suil_hosts::plan::{NodePlan, Operation};
 use suil_hosts::run::StoreReader;
 use suil_hosts::run::WorkspaceCheckout;
 use suil_hosts::run::driver::{HostDriver, HostFrontend};
+use suil_hosts::run::record::plan_details::{DetailLine, PlanDescriber};
 use suil_hosts::run::{HostRunContext, HostRunEvent, HostRunObserver, HostRunOptions, RunMode};
 
 /// The timeout for one operation. A distribution upgrade on a slow machine takes long.
@@ -85,6 +87,16 @@ struct HostTerminal {
 impl HostRunObserver for HostTerminal {
     fn event(&self, event: &HostRunEvent<'_>) {
         self.screen.event(event);
+    }
+}
+
+impl PlanDescriber for HostTerminal {
+    fn describe_operation(&self, operation: &Operation) -> Vec<DetailLine> {
+        recorded_details::describe_operation(operation, &self.mask)
+    }
+
+    fn describe_checks(&self, node: &NodePlan) -> Vec<DetailLine> {
+        recorded_details::describe_checks(node, &self.mask)
     }
 }
 

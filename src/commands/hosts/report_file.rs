@@ -1,9 +1,6 @@
 //! `--report FORM=FILE`.
 
-use crate::ui::{
-    plan::OperationDetails,
-    report::{ReportFormat, ReportSubject, render},
-};
+use crate::ui::report::{ReportFormat, ReportSubject, render};
 use std::path::PathBuf;
 use suil_base::core::{Mask, Problem, Problems, file, output_mask::mask_output, problem::ProblemKind};
 use suil_hosts::run::record::run_history::RunReport;
@@ -46,21 +43,10 @@ pub fn check(reports: &[ReportFile]) -> Result<(), Problems> {
     if problems.is_empty() { Ok(()) } else { Err(problems) }
 }
 
-/// The text below each operation of a plan, if a report shows contents.
-pub fn render_details(reports: &[ReportFile], plan: &suil_hosts::plan::Plan, mask: &Mask) -> OperationDetails {
-    match reports.iter().any(|report| report.form == ReportFormat::Markdown) {
-        true => crate::ui::plan::render_details(LINES, plan, mask),
-        false => OperationDetails::new(),
-    }
-}
-
-/// More lines of one content would make a comment too long.
-const LINES: usize = 200;
-
 /// Writes the reports of a run. A new file can only be read by its owner, because it contains text from nodes; an
 /// existing file keeps its mode.
-pub fn write(reports: &[ReportFile], story: &RunReport, details: &OperationDetails) -> Result<(), Problem> {
-    write_all(reports, &ReportSubject::Run { story, details })
+pub fn write(reports: &[ReportFile], story: &RunReport) -> Result<(), Problem> {
+    write_all(reports, &ReportSubject::Run { story })
 }
 
 /// Writes reports that explain why nothing ran. If that fails, the problems are printed anyway.

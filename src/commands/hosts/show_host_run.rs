@@ -6,7 +6,7 @@ use super::{
 };
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::ui::{self, ExitKind, Paint, plan::OperationDetails};
+use crate::ui::{self, ExitKind, Paint};
 use suil_base::core::{Problem, clock};
 
 /// Prints a run, and writes `reports` of it. With patterns in `nodes`, only takes the nodes that match.
@@ -22,7 +22,7 @@ pub fn show_host_run(run: &str, nodes: &[String], reports: &[ReportFile], contex
             return Err(Problem::new(what).help(format!("`suil runs show {}` lists its nodes", run.id)).into());
         }
     }
-    report_file::write(reports, &story, &OperationDetails::new())?;
+    report_file::write(reports, &story)?;
     let text = || ui::host_runs::render_run(&story, clock::now() - run.started(), Paint::ON);
     ui::print_result(context.output, text, || story.to_plain_value(run))?;
     Ok(ExitKind::Done)

@@ -1,12 +1,14 @@
 //! The modules of one node with their public data and their resources, for the page.
 
+use super::explain_key::{explanation_to_plain_value, read_schema_default};
 use super::explain_resource::needs_probe;
 use crate::project::workspace::loaded_workspace::{LoadedWorkspace, MissingKeyPolicy};
 use crate::ui::output::problem_to_plain_value;
+use std::collections::BTreeMap;
 use std::sync::{Arc, OnceLock};
 use suil_base::core::{Place, PlainValue, Problem, Problems, problem::ProblemKind};
 use suil_base::data::{YamlKind, YamlValue, trace};
-use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection};
+use suil_hosts::catalogue::{Catalogue, NodeEntry, NodeSelection, explain_value, list_deleted_keys};
 use suil_hosts::module::{Module, ModuleConfig};
 use suil_hosts::plan::resource_explanation::place_to_plain_value;
 
@@ -15,13 +17,12 @@ use suil_hosts::plan::resource_explanation::place_to_plain_value;
 /// # Errors
 /// The node does not exist, or its layers cannot be merged.
 pub fn describe_modules(loaded: &LoadedWorkspace, node: &str) -> Result<PlainValue, Problems> {
-    let catalogue = Catalogue::build(&loaded.workspace, &NodeSelection::node(node))?;
-    let entry = catalogue.entries.iter().find(|entry| &*entry.name == node);
-    let entry = entry.ok_or_else(|| Problem::new(format!("node `{node}` does not exist")))?;
+    let entry = &build_entry(loaded, node)?;
+    let deleted = list_deleted_keys(&loaded.workspace, entry)?;
     let systems = OnceLock::new();
     let describe = |module: &Module| {
         let (mut data, mut resources) = (Vec::new(), Vec::new());
-        let listed = list_data(loaded, entry, module, &mut data);
+        let listed = list_data(loaded, entry, module, &deleted, &mut data);
         let listed = listed.and_then(|()| list_resources(loaded, entry, module, &mut resources));
         let mut problems = listed.err().unwrap_or_default();
         if !problems.is_empty() && needs_probe(loaded, entry, module.name(), &systems) {
@@ -38,16 +39,68 @@ pub fn describe_modules(loaded: &LoadedWorkspace, node: &str) -> Result<PlainVal
     Ok(entry.modules.iter().filter_map(|name| loaded.modules.get(name)).map(describe).collect())
 }
 
+/// Explains one of the keys that [`describe_modules`] lists, as `suil explain` does. Returns `None` for any other key, because the
+/// layers of a whole mapping could show a secret that the data has in plain text.
+pub fn explain_listed_value(loaded: &LoadedWorkspace, node: &str, key: &str) -> Result<Option<PlainValue>, Problems> {
+    let entry = &build_entry(loaded, node)?;
+    let deleted = list_deleted_keys(&loaded.workspace, entry)?;
+    let mut rows = Vec::new();
+    for module in entry.modules.iter().filter_map(|name| loaded.modules.get(name)) {
+        // The page of the node shows the problems of a module, and none of its values.
+        list_data(loaded, entry, module, &deleted, &mut rows).ok();
+    }
+
+    let Some(row) = rows.iter().find(|row| get_key(row) == key) else { return Ok(None) };
+    let mut find_default = |entry: &NodeEntry, path: &[&str]| read_schema_default(loaded, entry, path);
+    let mut found = explain_value(&loaded.workspace, node, key, &mut find_default)?;
+
+    if is_secret(row) {
+        let values = found.touches.iter_mut().map(|layer| &mut layer.after).chain([&mut found.value]);
+        values.flatten().for_each(|value| *value = YamlValue::from_plain_value(&"secret".into(), value.place));
+    }
+    Ok(Some(loaded.mask.apply_to_plain_value(&explanation_to_plain_value(&found))))
+}
+
+fn build_entry(loaded: &LoadedWorkspace, node: &str) -> Result<NodeEntry, Problems> {
+    let catalogue = Catalogue::build(&loaded.workspace, &NodeSelection::node(node))?;
+    let entry = catalogue.entries.into_iter().find(|entry| &*entry.name == node);
+    Ok(entry.ok_or_else(|| Problem::new(format!("node `{node}` does not exist")))?)
+}
+
+fn get_key(row: &PlainValue) -> &str {
+    row.get("key").and_then(PlainValue::as_str).unwrap_or_default()
+}
+
+fn is_secret(row: &PlainValue) -> bool {
+    row.get("secret") == Some(&PlainValue::from(true))
+}
+
+/// Adds a row for each value of the module's config, and for each of its keys among `deleted` that has no value left.
 fn list_data(
     loaded: &LoadedWorkspace,
     entry: &NodeEntry,
     module: &Module,
+    deleted: &BTreeMap<String, Place>,
     rows: &mut Vec<PlainValue>,
 ) -> Result<(), Problems> {
     let config = loaded.config(entry, module, MissingKeyPolicy::Mark)?;
     let mut walk = ConfigWalk { module, config: &config, written: module.select_data(|key| entry.slice(key)), rows };
     for (key, value) in config.public.as_map().into_iter().flatten().filter(|(key, _)| *key != "suil") {
         walk.add_values(&[key], value);
+    }
+
+    for (key, place) in deleted.iter().filter(|(key, _)| key.split('.').next() == Some(module.name())) {
+        if rows.iter().all(|row| get_key(row) != key) {
+            let has_secret = rows.iter().any(|row| is_secret(row) && get_key(row).starts_with(key.as_str()));
+            rows.push(PlainValue::from_iter([
+                ("key", PlainValue::from(key)),
+                ("value", PlainValue::Null),
+                ("secret", PlainValue::from(has_secret)),
+                ("default", PlainValue::from(false)),
+                ("deleted", PlainValue::from(true)),
+                ("place", place_to_plain_value(Some(*place))),
+            ]));
+        }
     }
     Ok(())
 }
@@ -112,6 +165,7 @@ impl ConfigWalk<'_> {
             ("value", if is_secret { PlainValue::Null } else { self.config.mask().apply_to_plain_value(value) }),
             ("secret", PlainValue::from(is_secret)),
             ("default", PlainValue::from(written.is_none())),
+            ("deleted", PlainValue::from(false)),
             ("place", place_to_plain_value(written.or_else(rule))),
         ]));
     }

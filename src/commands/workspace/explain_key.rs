@@ -2,7 +2,7 @@
 
 use crate::commands::CliResult;
 use crate::project::CliContext;
-use crate::project::workspace::loaded_workspace::MissingKeyPolicy;
+use crate::project::workspace::loaded_workspace::{LoadedWorkspace, MissingKeyPolicy};
 use crate::ui::{self, ExitKind, Paint, terminal_text};
 use suil_base::core::{Mask, Place, PlainValue, Problems, clock};
 use suil_base::data::YamlValue;
@@ -16,18 +16,19 @@ pub fn explain_key(node: &str, key: &str, context: &CliContext) -> CliResult {
         catalogue::explain_value(&workspace, node, key, &mut |entry, path| find_schema_default(context, entry, path))?;
     ui::print_warnings(&found.warnings, &Mask::new());
     let text = || render_explanation(&found);
-    let value = || {
-        PlainValue::from_iter([
-            ("node", PlainValue::from(&found.node)),
-            ("provisional", PlainValue::from(found.provisional)),
-            ("key", PlainValue::from(&found.key)),
-            ("value", PlainValue::from(found.value.as_ref().map(yaml_to_plain_value))),
-            ("layers", found.touches.iter().map(layer_to_plain_value).collect()),
-            ("sources", found.sources.iter().map(source_to_plain_value).collect()),
-        ])
-    };
-    ui::print_result(context.output, text, value).map_err(Problems::from)?;
+    ui::print_result(context.output, text, || explanation_to_plain_value(&found)).map_err(Problems::from)?;
     Ok(ExitKind::Done)
+}
+
+pub fn explanation_to_plain_value(found: &ValueExplanation) -> PlainValue {
+    PlainValue::from_iter([
+        ("node", PlainValue::from(&found.node)),
+        ("provisional", PlainValue::from(found.provisional)),
+        ("key", PlainValue::from(&found.key)),
+        ("value", PlainValue::from(found.value.as_ref().map(yaml_to_plain_value))),
+        ("layers", found.touches.iter().map(layer_to_plain_value).collect()),
+        ("sources", found.sources.iter().map(source_to_plain_value).collect()),
+    ])
 }
 
 /// Returns the value, followed by every layer that changed the key.
@@ -60,11 +61,19 @@ pub fn find_schema_default(
     entry: &NodeEntry,
     path: &[&str],
 ) -> Result<Option<(Place, PlainValue)>, Problems> {
-    let Some((name, below)) = path.split_first() else { return Ok(None) };
-    if !entry.modules.iter().any(|module| module == name) {
+    if !entry.modules.iter().any(|module| path.first() == Some(&module.as_str())) {
         return Ok(None);
     }
-    let loaded = context.load_workspace()?;
+    read_schema_default(&context.load_workspace()?, entry, path)
+}
+
+/// The same in a workspace that is loaded already, for a key of one of the node's modules.
+pub fn read_schema_default(
+    loaded: &LoadedWorkspace,
+    entry: &NodeEntry,
+    path: &[&str],
+) -> Result<Option<(Place, PlainValue)>, Problems> {
+    let Some((name, below)) = path.split_first() else { return Ok(None) };
     let Some(module) = loaded.modules.get(name) else { return Ok(None) };
     let Some(place) = module.rule_place(below)? else { return Ok(None) };
     let config = loaded.config(entry, module, MissingKeyPolicy::Mark)?;

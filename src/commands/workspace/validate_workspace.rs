@@ -97,7 +97,7 @@ fn describe_size(loaded: &LoadedWorkspace) -> String {
 
 /// Returns all problems that can be found without a connection, and the number of nodes that could not be checked as a
 /// whole, because they were never probed. Each stage works on the results of the one before.
-fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems, usize) {
+pub fn check_workspace(context: &CliContext, loaded: &LoadedWorkspace) -> (Problems, usize) {
     let mut problems = Problems::new();
     let workspace = &loaded.workspace;
     if workspace.recipients().is_some() {

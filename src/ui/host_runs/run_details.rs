@@ -1,19 +1,27 @@
 //! Formats one run from its record.
 
+use super::run_words::{describe_result, format_origin, format_sign, list_details, list_errors, list_output};
 use super::{format_outcome, format_purpose};
 use crate::ui::{
-    Paint,
-    plan::{self, OperationDetails},
+    Paint, plan,
     terminal_text::{clean_line, format_age, format_duration},
 };
 use chrono::TimeDelta;
+use indexmap::IndexMap;
 use suil_base::core::PlainValue;
-use suil_base::core::plural::format_count;
-use suil_hosts::resource::ResourceId;
+use suil_hosts::run::record::plan_details::{DetailKind, DetailLine};
 use suil_hosts::run::record::run_history::run_report::{NodeReport, OperationReport, OperationStatus, RunReport};
 
 /// The number of lines at the end of a failed operation's output that are shown.
 const SAID: usize = 12;
+
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum RunReader {
+    /// Someone who may read the record itself.
+    Owner,
+    /// The readers of a report. They get neither the output of commands that succeeded, nor the notes of problems.
+    Others,
+}
 
 /// The run as a whole, then each node; nodes with equal results are grouped.
 pub fn render_run(story: &RunReport, ago: TimeDelta, paint: Paint) -> String {
@@ -38,7 +46,7 @@ pub fn render_run(story: &RunReport, ago: TimeDelta, paint: Paint) -> String {
     line("outcome", format_outcome(head));
     head.problems.iter().for_each(|problem| line("problem", problem.clone()));
     line("exit", head.exit.map(|exit| exit.to_string()).unwrap_or_default());
-    for (names, body) in group_nodes(&story.nodes, &OperationDetails::new(), paint) {
+    for (names, body) in group_nodes(&story.nodes, RunReader::Owner, paint) {
         let names: Vec<&str> = names.iter().map(|node| node.node.as_str()).collect();
         out.push('\n');
         out.push_str(&plan::wrap_node_names("", &names, paint));
@@ -47,151 +55,94 @@ pub fn render_run(story: &RunReport, ago: TimeDelta, paint: Paint) -> String {
     out
 }
 
-/// Groups nodes with the same text, and returns that text. `details` contains the text below an operation, if more is
-/// known than in the record.
-pub fn group_nodes<'a>(
-    nodes: &'a [NodeReport],
-    details: &OperationDetails,
-    paint: Paint,
-) -> Vec<(Vec<&'a NodeReport>, String)> {
-    let mut groups: Vec<(Vec<&NodeReport>, String, String)> = Vec::new();
+/// Groups the nodes that have the same text apart from their durations and their own names. Returns the text of the first node
+/// of each group.
+pub fn group_nodes(nodes: &[NodeReport], reader: RunReader, paint: Paint) -> Vec<(Vec<&NodeReport>, String)> {
+    let mut groups: IndexMap<String, (Vec<&NodeReport>, String)> = IndexMap::new();
     for node in nodes {
-        // Durations always differ, so they are left out of the comparison, and one node's text is shown for the group.
-        let alike = render_node(node, false, details, Paint::OFF);
-        match groups.iter_mut().find(|(_, key, _)| *key == alike) {
-            Some((nodes, ..)) => nodes.push(node),
-            None => groups.push((vec![node], alike, render_node(node, true, details, paint))),
+        let text = NodeText { node, reader, has_times: false, paint: Paint::OFF }.render();
+        let name = &node.node;
+        let mentions = [format!("node `{name}`"), format!("--node {name}"), format!("note: {name}: ")];
+        let key = mentions.iter().fold(text, |text, mention| text.replace(mention, "\0"));
+
+        let begin = || (Vec::new(), NodeText { node, reader, has_times: true, paint }.render());
+        groups.entry(key).or_insert_with(begin).0.push(node);
+    }
+    groups.into_values().collect()
+}
+
+struct NodeText<'a> {
+    node: &'a NodeReport,
+    reader: RunReader,
+    has_times: bool,
+    paint: Paint,
+}
+
+impl NodeText<'_> {
+    fn render(&self) -> String {
+        let NodeText { node, paint, .. } = *self;
+        let mut facts = vec![describe_result(node)];
+        if !node.roles.is_empty() {
+            facts.push(format!("role {}", node.roles.join(", ")));
         }
-    }
-    groups.into_iter().map(|(nodes, _, body)| (nodes, body)).collect()
-}
-
-fn render_node(node: &NodeReport, timed: bool, details: &OperationDetails, paint: Paint) -> String {
-    let mut out = String::new();
-    let performed = match (node.end.outcome.as_str(), node.end.planned) {
-        ("nothing to do" | "not reached", _) | (_, 0) => String::new(),
-        ("failed" | "in doubt", planned) => {
-            format!(", {} of {}", node.end.operations, format_count(planned, "operation"))
+        if !node.modules.is_empty() {
+            facts.push(node.modules.join(", "));
         }
-        (_, planned) => format!(", {}", format_count(planned, "operation")),
-    };
-    let mut facts =
-        vec![format!("{}{performed}", if node.end.outcome.is_empty() { "configs only" } else { &node.end.outcome })];
-    if !node.roles.is_empty() {
-        facts.push(format!("role {}", node.roles.join(", ")));
-    }
-    if !node.modules.is_empty() {
-        facts.push(node.modules.join(", "));
-    }
-    out.push_str(&format!("  {}\n", paint.quiet(&clean_line(&facts.join(" · ")))));
-    for step in &node.steps {
-        out.push_str(&render_operation(step, timed, details.get(&(node.node.clone(), step.id)), paint));
-    }
-    for problem in node.other_problems() {
-        out.push_str(&format!("  {}\n", paint.bad(&clean_line(problem))));
-    }
-    out
-}
 
-fn render_operation(step: &OperationReport, timed: bool, known: Option<&String>, paint: Paint) -> String {
-    let (sign, words) = match step.fate {
-        OperationStatus::Done => (paint.added("✓"), String::new()),
-        OperationStatus::Undone => (paint.quiet("↶"), " · undone".to_owned()),
-        OperationStatus::Failed => (paint.bad("✗"), String::new()),
-        OperationStatus::InDoubt => (paint.bad("?"), " · in doubt".to_owned()),
-        OperationStatus::NotPerformed => (paint.quiet("·"), " · not performed".to_owned()),
-        OperationStatus::Planned => (format_verb_sign(&step.verb, paint), String::new()),
-    };
-    let resource = match step.resource.split_once(' ') {
-        Some((kind, name)) if step.title.contains(name) => kind,
-        _ => &step.resource,
-    };
-    let seconds = step.seconds.filter(|_| timed).map(|s| format!(" · {}", format_duration(s))).unwrap_or_default();
-    // A step of `suil run` belongs to no module.
-    let module = if step.module.is_empty() { String::new() } else { format!("{} · ", step.module) };
-    let behind = clean_line(&format!("· {module}{resource}{words}{seconds}"));
-    let mut out = format!("  {sign} {}  {}\n", clean_line(&step.title), paint.quiet(&behind));
-    match known {
-        Some(known) => out.push_str(known),
-        None => {
-            for line in format_changes(&step.diff) {
-                out.push_str(&format!("      {}\n", clean_line(&line)));
-            }
-            if !step.triggered_by.is_empty() {
-                let by = clean_line(&step.triggered_by.join(", "));
-                out.push_str(&format!("      {} {by}\n", paint.quiet("triggered by:")));
-            }
+        let mut out = format!("  {}\n", paint.quiet(&clean_line(&facts.join(" · "))));
+        out.extend(node.steps.iter().map(|step| self.render_operation(step)));
+        out.extend(node.checks.iter().map(|line| format!("  {}\n", paint.quiet(&clean_line(&line.text)))));
+        for problem in node.other_problems() {
+            out += &format!("  {}\n", paint.bad(&clean_line(problem)));
+            out += &self.render_notes(problem);
         }
+        out
     }
-    if let Some(problem) = &step.problem {
-        out.push_str(&format!("      {}\n", paint.bad(&clean_line(problem))));
-    }
-    let lines: Vec<&str> = step.output.trim().lines().collect();
-    let shown = match step.problem {
-        // The output is the result of a command.
-        _ if step.module.is_empty() => lines.len(),
-        Some(_) => SAID,
-        // A report has the plan's details, and often more readers than a record.
-        None if known.is_none() && ResourceId::from(step.resource.as_str()).is_program() => lines.len(),
-        None => 0,
-    };
-    for line in lines.iter().skip(lines.len().saturating_sub(shown)) {
-        out.push_str(&format!("      | {}\n", clean_line(line)));
-    }
-    out
-}
 
-/// The sign before an operation, as in a plan.
-fn format_verb_sign(verb: &str, paint: Paint) -> String {
-    match verb {
-        "create" => paint.added("+"),
-        "change" => paint.changed("~"),
-        "remove" => paint.removed("-"),
-        _ => paint.run("▸"),
-    }
-}
-
-/// `mode  0600 → 0644`. For a content, the first digits of its digests, since a record has no contents.
-fn format_changes(diff: &PlainValue) -> Vec<String> {
-    let mut rows: Vec<(String, String)> = Vec::new();
-    let word = |value: Option<&PlainValue>| value.and_then(PlainValue::as_str).map(str::to_owned);
-    for attribute in diff.get_list("attributes") {
-        let change = match (word(attribute.get("before")), word(attribute.get("after"))) {
-            (None, None) => continue,
-            (None, Some(after)) => after,
-            (Some(before), None) => format!("{before} → nothing"),
-            (Some(before), Some(after)) if before == after => after,
-            (Some(before), Some(after)) => format!("{before} → {after}"),
+    fn render_operation(&self, step: &OperationReport) -> String {
+        let paint = self.paint;
+        let seconds = step.seconds.filter(|_| self.has_times).map(|seconds| format!(" · {}", format_duration(seconds)));
+        let status = match step.fate {
+            OperationStatus::Done | OperationStatus::Failed | OperationStatus::Planned => String::new(),
+            status => format!(" · {}", status.as_str()),
         };
-        rows.push((word(attribute.get("name")).unwrap_or_default(), change));
-    }
-    if let Some(text) = diff.get("text") {
-        let digest = |key: &str| word(text.get(key)).map(|digest| shorten_digest(&digest));
-        if let (Some((kind, before)), Some((new_kind, after))) = (digest("before_sha256"), digest("after_sha256")) {
-            let change = match () {
-                () if before == EMPTY => format!("{new_kind} {after}"),
-                () if kind == new_kind => format!("{kind} {before} → {after}"),
-                () => format!("{kind} {before} → {new_kind} {after}"),
-            };
-            rows.push(("content".to_owned(), change));
+        let behind = clean_line(&format!("· {}{status}{}", format_origin(step), seconds.unwrap_or_default()));
+
+        let mut out = format!("  {} {}  {}\n", format_sign(step, paint), clean_line(&step.title), paint.quiet(&behind));
+        out.extend(list_details(step).iter().map(|line| format!("      {}\n", paint_detail(line, paint))));
+        if let Some(problem) = &step.problem {
+            out += &format!("      {}\n", paint.bad(&clean_line(problem)));
         }
+
+        // The output is the result of a `suil run`, whose steps belong to no module.
+        let lines = list_output(step);
+        let shown = match step.problem {
+            _ if step.module.is_empty() => lines.len(),
+            Some(_) => SAID,
+            None if self.reader == RunReader::Owner => lines.len(),
+            None => 0,
+        };
+        out.extend(lines.iter().skip(lines.len().saturating_sub(shown)).map(|line| format!("      | {line}\n")));
+        out + &step.problem.as_ref().map(|problem| self.render_notes(problem)).unwrap_or_default()
     }
-    let width = rows.iter().map(|(name, _)| crate::ui::terminal_text::measure_width(name)).max().unwrap_or(0);
-    rows.into_iter()
-        .map(|(name, change)| {
-            format!("{name}{}  {change}", " ".repeat(width - crate::ui::terminal_text::measure_width(&name).min(width)))
-        })
-        .collect()
+
+    /// The notes of the problem that begins with `what`.
+    fn render_notes(&self, what: &str) -> String {
+        let errors = if self.reader == RunReader::Owner { list_errors(self.node) } else { Vec::new() };
+        let notes = errors.iter().filter(|error| error.what == what).flat_map(|error| &error.notes);
+
+        let lines = notes.flat_map(|note| ["note:"].into_iter().chain(std::iter::repeat("     ")).zip(note.lines()));
+        lines.map(|(label, line)| format!("      {} {}\n", self.paint.quiet(label), clean_line(line))).collect()
+    }
 }
 
-/// The kind and the first digits of a digest. A content with a secret has a keyed one.
-fn shorten_digest(digest: &str) -> (&'static str, String) {
-    let (kind, digits) = match digest.strip_prefix("hmac-sha256:") {
-        Some(digits) => ("hmac-sha256", digits),
-        None => ("sha256", digest),
-    };
-    (kind, digits.chars().take(12).collect())
+fn paint_detail(line: &DetailLine, paint: Paint) -> String {
+    let text = clean_line(&line.text);
+    match line.kind {
+        DetailKind::Hunk => paint.run(&text),
+        DetailKind::Removed => paint.removed(&text),
+        DetailKind::Added => paint.added(&text),
+        DetailKind::Remark => paint.quiet(&text),
+        DetailKind::Unchanged | DetailKind::Note => text,
+    }
 }
-
-/// The start of the digest of an empty content.
-const EMPTY: &str = "e3b0c44298fc";

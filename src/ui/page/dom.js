@@ -8,9 +8,10 @@ const h = (what, ...rest) => {
     if (Array.isArray(child)) child.forEach(add);
     else if (child instanceof Node) element.append(child);
     else if (typeof child === "object") for (const [name, value] of Object.entries(child)) {
+      if (value === null || value === undefined) continue;
       if (name.startsWith("on")) element.addEventListener(name.slice(2), value);
       else if (name in element && typeof value !== "string") element[name] = value;
-      else if (value !== null && value !== undefined && value !== false) element.setAttribute(name, value === true ? "" : value);
+      else if (value !== false) element.setAttribute(name, value === true ? "" : value);
     }
     else element.append(String(child));
   };
@@ -19,6 +20,40 @@ const h = (what, ...rest) => {
 };
 
 const fill = (element, ...children) => { element.replaceChildren(); element.append(h("div.contents", ...children)); return element; };
+
+const FOCUSABLE = "a[href], button, input, select, summary, pre, [tabindex]", SCROLLABLE = "pre, .drawer, .waves, .side, .sheet";
+
+// Returns the elements by names that their successors in a rebuilt view have as well.
+function nameElements(root, selector) {
+  const named = new Map(), counts = new Map();
+  for (const element of root.querySelectorAll(selector)) {
+    const { key, id } = element.dataset, label = element.tagName === "BUTTON" ? element.textContent : element.classList[0];
+    const name = `${element.tagName} ${key ?? id ?? element.getAttribute("href") ?? element.ariaLabel ?? label} ${element.parentElement.closest("details")?.firstChild.dataset.key}`;
+    counts.set(name, (counts.get(name) ?? 0) + 1);
+    named.set(`${name} ${counts.get(name)}`, element);
+  }
+  return named;
+}
+
+// Like `fill`, but the keyboard's focus and the scrolled parts stay where they were.
+async function replaceContent(root, content) {
+  const focused = document.activeElement;
+  const focusName = root.contains(focused) && [...nameElements(root, FOCUSABLE)].find(([, element]) => element === focused)?.[0];
+  const offsets = [...nameElements(root, SCROLLABLE)].map(([name, element]) => [name, element.scrollLeft, element.scrollTop]).filter(([, left, top]) => left || top);
+
+  fill(root, content);
+  // The graph completes itself once it is in the document.
+  await Promise.resolve();
+
+  if (offsets.length) {
+    const scrollable = nameElements(root, SCROLLABLE);
+    for (const [name, left, top] of offsets) scrollable.get(name)?.scrollTo(left, top);
+  }
+  const successor = focusName && nameElements(root, FOCUSABLE).get(focusName);
+  if (!successor) return;
+  successor.focus({ preventScroll: true });
+  if (successor.type === "search") successor.setSelectionRange(focused.selectionStart, focused.selectionEnd);
+}
 
 // `3 min`, `5 h`, `2 days`: how long ago a moment was.
 function ago(stamp) {

@@ -6,7 +6,7 @@
   const read = () => { const at = decodeURIComponent(location.hash.slice(1)); return /^(stack|module|node):/.test(at) ? at : null; };
   const view = graphView(graph, {
     affected, look: { selected: read() },
-    chosen: (id) => history.replaceState(null, "", id && !id.startsWith("group:") ? "#" + encodeURIComponent(id) : location.pathname + location.search),
+    changed: ({ select: id }) => history.replaceState(null, "", id && !id.startsWith("group:") ? "#" + encodeURIComponent(id) : location.pathname + location.search),
   });
   addEventListener("hashchange", () => { if (read()) view.select(read()); });
   const warnings = problems ? h("details.warned", h("summary", plural(problems, "warning")), h("ul", graph.warnings.map((one) => h("li", one.message, one.at ? h("span.at", `${one.at.file}:${one.at.line}`) : null)))) : null;

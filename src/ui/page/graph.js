@@ -1,23 +1,24 @@
 // The drawing one can pan, zoom, filter and click.
-// `options`: affected, run (stacks of a run by key), locks and drift (by key), chosen(id), link(key) and nodeLink(key), look (kept between visits).
+// `options`: affected, run (stacks of a run by key), locks and drift (by key), link(key) and nodeLink(key), look (from `parseLook`),
+// changed(pairs) for the address, and frame (from the drawing that this one replaces).
 function graphView(graph, options = {}) {
   const whole = model(graph, options.affected);
   const run = options.run ?? null;
   const stacks = [...whole.boxes.values()].filter((box) => box.kind === "stack");
   const modules = [...whole.boxes.values()].filter((box) => box.kind === "module");
   const hosts = [...whole.boxes.values()].filter((box) => box.kind === "node");
-  const wish = Object.assign({
+  const usual = {
     text: "", environment: "", affected: false, modules: modules.length > 0 && modules.length <= 40 && stacks.length <= 160,
     nodes: hosts.length > 0 && stacks.length <= 160 && (hosts.length <= HOSTS || new Set(hosts.map((box) => box.host.role)).size <= HOSTS),
     near: true, group: "auto", open: new Set(), selected: null,
-  }, options.look ?? {});
-  // Of what is not there nothing is wished: the next graph may have it.
-  if (!modules.length) delete wish.modules;
-  if (!hosts.length) delete wish.nodes;
+  };
+  const wish = { ...usual, open: new Set(), ...options.look };
+  if (!whole.environments.includes(wish.environment)) wish.environment = "";
+  const report = () => options.changed?.(formatLook(wish, usual));
   const canvas = h("canvas.drawing", { tabindex: 0, role: "application", "aria-label":
     "Drawing of the stack graph. Arrow keys go along the edges, plus and minus zoom, slash filters; the list beside it holds the same stacks." });
   const paint = painterLater(canvas);
-  const cam = { x: 0, y: 0, k: 1 };
+  const cam = options.frame?.camera ?? { x: 0, y: 0, k: 1 };
   let now = null, drawn = null, hover = null, focus = null, lit = null, dirty = false, gone = false, size = { w: 0, h: 0, dpr: 1 };
 
   // --- what is drawn
@@ -53,6 +54,7 @@ function graphView(graph, options = {}) {
     count();
     reopen();
     draw();
+    report();
   }
 
   const spot = (id) => { const at = now.place(id); return at === undefined ? now.number.get(id) : at; };
@@ -205,7 +207,7 @@ function graphView(graph, options = {}) {
     size = { w: box.width, h: box.height, dpr };
     canvas.width = Math.max(1, Math.round(box.width * dpr));
     canvas.height = Math.max(1, Math.round(box.height * dpr));
-    if (first && size.w) fit(true); else draw();
+    if (first && size.w && !options.frame) fit(true); else draw();
   }
 
   function fit(first) {
@@ -285,7 +287,7 @@ function graphView(graph, options = {}) {
     const at = id ? spot(id) : undefined;
     if (at !== undefined && move) { focus = null; show(at); }
     draw();
-    options.chosen?.(id);
+    report();
     for (const row of rows.querySelectorAll("[aria-current]")) row.removeAttribute("aria-current");
     rows.querySelector(`[data-id="${CSS.escape(id ?? "")}"]`)?.setAttribute("aria-current", "true");
   }
@@ -400,6 +402,7 @@ function graphView(graph, options = {}) {
     if (event.key === "/" && !typing) { event.preventDefault(); search.focus(); search.select(); }
     else if (event.key === "Escape") {
       if (event.target === search && search.value) { search.value = ""; wish.text = ""; build(); }
+      else if (coversDrawing()) { toggleList(); listing.focus(); }
       else if (wish.selected) select(null);
       else if (typing) canvas.focus();
     }
@@ -449,12 +452,19 @@ function graphView(graph, options = {}) {
   // --- the list, which is the drawing for whoever does not see it
 
   const rows = h("ul.rows");
-  const side = h("nav.side", { "aria-label": "Stacks" }, rows);
+  const side = h("nav.side", { "aria-label": "Stacks" },
+    h("button.close", { type: "button", "aria-label": "Close the list", onclick: () => { toggleList(); listing.focus(); } }, "×"), rows);
+  const toggleList = () => { view.classList.toggle("listed"); resize(); };
+  const coversDrawing = () => view.classList.contains("listed") && getComputedStyle(side).position === "absolute";
+  function pick(id) {
+    if (coversDrawing()) { toggleList(); canvas.focus(); }
+    select(id, true);
+  }
   function list() {
     const fitting = stacks.filter((box) => now.chosen.has(box.id)), most = 500;
     if (whole.affected) fitting.sort((a, b) => (a.touched?.wave ?? 1e9) - (b.touched?.wave ?? 1e9) || (a.key < b.key ? -1 : 1));
     rows.replaceChildren(...fitting.slice(0, most).map((box) => h("li", h("button", {
-      type: "button", "data-id": box.id, "aria-current": wish.selected === box.id ? "true" : null, title: box.key, onclick: () => select(box.id, true),
+      type: "button", "data-id": box.id, "aria-current": wish.selected === box.id ? "true" : null, title: box.key, onclick: () => pick(box.id),
     }, h("i.dot", { "data-environment": box.environment }), h("span.name", box.label, h("small", box.sub)), status(box)))));
     if (fitting.length > most) rows.append(h("li.rest", `and ${(fitting.length - most).toLocaleString("en")} more: filter to see them`));
     for (const dot of rows.querySelectorAll(".dot")) dot.style.background = whole.tone(dot.dataset.environment, 55, 52);
@@ -490,7 +500,7 @@ function graphView(graph, options = {}) {
     return h("button.link", { type: "button", title: box.key, onclick: () => select(id, true) }, box.key);
   }
 
-  const listing = h("button.tool.listing", { type: "button", title: "List of stacks", "aria-label": "Show or hide the list of stacks", onclick: () => { view.classList.toggle("listed"); resize(); } }, "☰");
+  const listing = h("button.tool.listing", { type: "button", title: "List of stacks", "aria-label": "Show or hide the list of stacks", onclick: () => { toggleList(); if (coversDrawing()) side.firstChild.focus(); } }, "☰");
   const tools = h("div.tools", listing,
     h("button.tool", { type: "button", title: "Zoom in (+)", "aria-label": "Zoom in", onclick: () => zoom(1.3) }, "+"),
     h("button.tool", { type: "button", title: "Zoom out (−)", "aria-label": "Zoom out", onclick: () => zoom(1 / 1.3) }, "−"),
@@ -503,7 +513,9 @@ function graphView(graph, options = {}) {
     options.locks ? h("li", h("i.swatch.locked"), "locked") : null, options.drift ? h("li", h("i.swatch.drifted"), "drifted") : null,
     h("li", h("kbd", "/"), "filter ", h("kbd", "f"), "fit ", h("kbd", "←→"), "along edges")));
   const view = h("section.graph", bar, opened, h("div.stage", side, h("div.field", canvas, empty, tools, legend, drawer)));
-  if (matchMedia("(min-width: 1000px)").matches) view.classList.add("listed");
+  view.classList.toggle("listed", options.frame?.isListed ?? matchMedia("(min-width: 1000px)").matches);
+  legend.open = Boolean(options.frame?.hasLegend);
+  if (options.frame?.hasFilters) more.click();
 
   const watcher = new ResizeObserver(resize);
   const themes = matchMedia("(prefers-color-scheme: dark)");
@@ -514,12 +526,12 @@ function graphView(graph, options = {}) {
     watcher.observe(canvas);
     paint.theme();
     resize();
-    build();
-    if (wish.selected) { const id = wish.selected; wish.selected = null; select(id, true); }
+    build(Boolean(options.frame));
+    if (wish.selected) { const id = wish.selected; wish.selected = null; select(id, !options.frame); }
   });
   return {
     element: view,
-    wish,
+    frame: () => ({ camera: { ...cam }, isListed: view.classList.contains("listed"), hasLegend: legend.open, hasFilters: bar.classList.contains("open") }),
     select: (id) => select(id, true),
     // For whoever checks the page: where a box is on the screen, and what the camera sees.
     place(id) { const i = spot(id), box = canvas.getBoundingClientRect(); if (i === undefined) return null; const at = now.at[i]; return { x: box.left + (at.x - cam.x) * cam.k, y: box.top + (at.y - cam.y) * cam.k, node: now.nodes[i].id }; },
@@ -527,6 +539,23 @@ function graphView(graph, options = {}) {
     drawing: () => ({ boxes: now.nodes.map((node) => node.id), crossings: drawn.crossings, width: drawn.width, height: drawn.height, at: now.at }),
     close() { gone = true; watcher.disconnect(); themes.removeEventListener("change", theme); document.removeEventListener("keydown", keys); },
   };
+}
+
+const LOOK_SWITCHES = ["modules", "nodes", "near"], GROUPINGS = ["none", "folder", "path", "environment"];
+
+// The filters and the selection of a drawing, from the parameters of an address.
+function parseLook(asked) {
+  const look = { text: asked.get("q") ?? "", environment: asked.get("environment") ?? "", selected: asked.get("select"), open: new Set(asked.get("open")?.split("\n")) };
+  if (GROUPINGS.includes(asked.get("group"))) look.group = asked.get("group");
+  for (const name of LOOK_SWITCHES) if (asked.has(name)) look[name] = asked.get(name) === "yes";
+  return look;
+}
+
+// The reverse. What is as usual has no value.
+function formatLook(wish, usual) {
+  const switches = LOOK_SWITCHES.map((name) => [name, wish[name] === usual[name] ? null : wish[name] ? "yes" : "no"]);
+  return { q: wish.text, environment: wish.environment, group: wish.group === usual.group ? null : wish.group, open: [...wish.open].join("\n"),
+    ...Object.fromEntries(switches), select: wish.selected };
 }
 
 // A canvas that is not in the document yet has no colours: the painter is made when it is first used.

@@ -27,15 +27,20 @@ pub fn render_stops(plan: &Plan, mask: &Mask, paint: Paint) -> String {
     })
 }
 
+/// The labelled lines that name the checks of a node.
+pub fn list_check_lines(announcement: &Announcement) -> impl Iterator<Item = (&'static str, String)> {
+    let lines = [
+        ("health checks", announcement.checks.join(", ")),
+        ("no health check for", Vec::from_iter(announcement.unchecked.iter().cloned()).join(", ")),
+    ];
+    lines.into_iter().filter(|(_, names)| !names.is_empty())
+}
+
 pub fn render_checks(plan: &Plan, mask: &Mask, paint: Paint) -> String {
     let layout = PlanLayout::for_stdout(paint);
-    let describe = |Announcement { checks, unchecked, .. }: &Announcement| {
-        let lines = [
-            ("health checks", checks.join(", ")),
-            ("no health check for", Vec::from_iter(unchecked.iter().cloned()).join(", ")),
-        ];
-        let lines = lines.iter().filter(|(_, names)| !names.is_empty());
-        lines.map(|(label, names)| layout.render_note(label, &clean_line(&mask.apply(names)))).collect()
+    let describe = |announcement: &Announcement| {
+        let lines = list_check_lines(announcement);
+        lines.map(|(label, names)| layout.render_note(label, &clean_line(&mask.apply(&names)))).collect()
     };
     let mut text = render_groups(plan, "afterwards on ", paint, |node| {
         node.announcement.as_ref().map(describe).unwrap_or_default()

@@ -1,6 +1,7 @@
 //! Chooses what the short form of a plan says about an operation. It leaves out what the title or an earlier operation
 //! already says, and the scripts of stock modules.
 
+use super::unified_diff::{DiffLineKind, compare_texts, count_encoded_lines};
 use super::{list_code_lines, list_notes};
 use std::collections::HashSet;
 use suil_base::core::Mask;
@@ -31,6 +32,23 @@ pub fn name_module(operation: &Operation) -> String {
         return "cleanup".to_owned();
     }
     Vec::from_iter(operation.list_modules().map(String::as_str)).join(", ")
+}
+
+/// Returns the masked diff of the content. If the old content was only a package's default, a labelled note stands for it.
+pub fn compare_content(
+    operation: &Operation,
+    mask: &Mask,
+) -> (Option<(&'static str, String)>, Vec<(DiffLineKind, String)>) {
+    let Some(diff) = &operation.change.diff.text else { return (None, Vec::new()) };
+    let (mut before, after) = diff.redacted(mask);
+
+    let mut note = None;
+    if operation.replaces_packaged_default {
+        let lines = format_count(diff.before.lines().count(), "line");
+        note = Some(("old file", format!("the package's default, {lines}")));
+        before.clear();
+    }
+    (note, count_encoded_lines(&compare_texts(&before, &after)))
 }
 
 /// The labelled lines below an operation.

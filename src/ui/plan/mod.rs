@@ -10,6 +10,7 @@ mod leftovers;
 mod node_history;
 mod operation_sequence;
 mod plan_layout;
+pub mod recorded_details;
 mod shared_operation;
 mod takeovers;
 mod undone_runs;
@@ -21,7 +22,6 @@ use super::Paint;
 use super::node_names::{fold_names, wrap_names};
 use super::own_names::NodeAddresses;
 use super::terminal_text::{self};
-use std::collections::HashMap;
 use suil_base::core::Mask;
 use suil_base::core::plural::format_count;
 use suil_hosts::plan::{NodePlan, ON_HOLD, Operation, Plan};
@@ -223,32 +223,19 @@ fn render_operation(op: &Operation, mask: &Mask, paint: Paint) -> String {
     let layout = PlanLayout::for_stdout(paint);
     let origin = format!("· {} · {resource}", brief_details::name_module(op));
     let head = layout.render_head(op.change.verb, &show(&op.change.title), &origin);
-    head + &render_operation_details(usize::MAX, op, mask, layout)
+    head + &render_operation_details(op, mask, layout)
 }
 
-/// Renders the details of each operation, by node and id, with at most `lines` lines of each content.
-pub fn render_details(lines: usize, plan: &Plan, mask: &Mask) -> OperationDetails {
-    let all = plan.nodes.iter().flat_map(|node| node.operations.iter().map(move |op| (node, op)));
-    all.map(|(node, op)| ((node.node.clone(), op.id), render_operation_details(lines, op, mask, PlanLayout::UNBROKEN)))
-        .collect()
-}
-
-/// The text below the line of each operation, by the node and the id of the operation.
-pub type OperationDetails = HashMap<(String, usize), String>;
-
-fn render_operation_details(lines: usize, op: &Operation, mask: &Mask, layout: PlanLayout) -> String {
+fn render_operation_details(op: &Operation, mask: &Mask, layout: PlanLayout) -> String {
     let attributes = op.change.diff.redacted_attributes(mask);
     let names = attributes.iter().map(|a| terminal_text::measure_width(&a.name)).max().unwrap_or(0);
     let mut out: String = attributes.iter().map(|one| layout.render_attribute(one, names, mask, "")).collect();
     if let Some(diff) = &op.change.diff.text {
-        out.push_str(&unified_diff::render(lines, diff, mask, layout));
+        out.push_str(&unified_diff::render(usize::MAX, diff, mask, layout));
     }
     let triggers = op.triggered_by.iter().map(|id| id.as_str()).collect::<Vec<_>>().join(", ");
     let note = op.change.judged_then.as_ref().map(|note| note.as_str().to_owned());
     let mut notes = list_code_lines(op, mask);
-    if notes.len() > lines {
-        notes.splice(lines.., [("", "…".to_owned())]);
-    }
     notes.extend(list_notes(op, [op.further_packages.join(", "), note.unwrap_or_default(), triggers], mask));
     notes.extend(op.change.guards_access.then(|| ("access", ACCESS_NOTE.to_owned())));
     out.extend(notes.iter().map(|(label, text)| layout.render_note(label, text)));

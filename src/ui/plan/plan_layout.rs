@@ -18,9 +18,6 @@ pub struct PlanLayout {
 }
 
 impl PlanLayout {
-    /// For files and reports.
-    pub const UNBROKEN: PlanLayout = PlanLayout { paint: Paint::OFF, columns: usize::MAX };
-
     /// A pipe gets whole lines, so that they can be searched.
     pub fn for_stdout(paint: Paint) -> PlanLayout {
         PlanLayout { paint, columns: terminal_width().unwrap_or(usize::MAX) }

@@ -5,7 +5,7 @@
 //! out.
 
 use super::unified_diff::DiffLineKind;
-use super::{PlanLayout, brief_details, unified_diff};
+use super::{PlanLayout, brief_details};
 use crate::ui::{
     Paint,
     own_names::{OwnNames, SharedText, describe_own_names},
@@ -61,17 +61,9 @@ impl<'a> SharedOperation<'a> {
             let text = [show(&attribute.name), value(&attribute.before), value(&attribute.after)].join("\n");
             texts.push((PartKind::Attribute(n), text));
         }
-        if let Some(diff) = &operation.change.diff.text {
-            let (mut before, after) = diff.redacted(mask);
-            if operation.replaces_packaged_default {
-                let lines = format_count(diff.before.lines().count(), "line");
-                texts
-                    .push((PartKind::Note("old file"), format!("the package's default, {lines}; `--full` shows them")));
-                before.clear();
-            }
-            let lines = unified_diff::count_encoded_lines(&unified_diff::compare_texts(&before, &after)).into_iter();
-            texts.extend(lines.map(|(kind, text)| (PartKind::Diff(kind), text)));
-        }
+        let (old_file, content) = brief_details::compare_content(operation, mask);
+        texts.extend(old_file.map(|(label, text)| (PartKind::Note(label), format!("{text}; `--full` shows them"))));
+        texts.extend(content.into_iter().map(|(kind, text)| (PartKind::Diff(kind), text)));
         let notes = brief_details::list_brief_notes(operation, mask);
         texts.extend(notes.into_iter().map(|(label, text)| (PartKind::Note(label), text)));
         let part = |(kind, text): (PartKind, String)| match kind.is_context() {

@@ -90,7 +90,9 @@ fn build_operation_case(node: &str, step: &OperationReport) -> JunitCase {
         OperationStatus::InDoubt => JunitResult::Error(format!("in doubt: {problem}"), told()),
         OperationStatus::Undone => JunitResult::Skipped("undone".to_owned()),
         OperationStatus::NotPerformed => JunitResult::Skipped("not performed".to_owned()),
-        OperationStatus::Planned => JunitResult::Skipped("planned".to_owned()),
+        status @ (OperationStatus::Planned | OperationStatus::Running) => {
+            JunitResult::Skipped(status.as_str().to_owned())
+        }
     };
     JunitCase {
         class: format!("{node}.{}", step.module).trim_end_matches('.').to_owned(),

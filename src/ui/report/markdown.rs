@@ -3,7 +3,9 @@
 
 use super::ReportSubject;
 use crate::ui::{
-    Paint, host_runs::run_details::group_nodes, plan::OperationDetails, problem_view::render_all,
+    Paint,
+    host_runs::run_details::{RunReader, group_nodes},
+    problem_view::render_all,
     terminal_text::format_duration,
 };
 use suil_base::core::OrderBy;
@@ -23,7 +25,7 @@ const SHARE: usize = 2_000;
 /// Renders the report.
 pub fn render(subject: &ReportSubject<'_>) -> String {
     match subject {
-        ReportSubject::Run { story, details } => render_run(story, details),
+        ReportSubject::Run { story } => render_run(story),
         ReportSubject::Problems { problems, mask } => {
             let text = render_all(problems, mask, Paint::OFF);
             let title = if subject.is_nothing() { "nothing to do" } else { "nothing was run" };
@@ -32,7 +34,7 @@ pub fn render(subject: &ReportSubject<'_>) -> String {
     }
 }
 
-fn render_run(story: &RunReport, details: &OperationDetails) -> String {
+fn render_run(story: &RunReport) -> String {
     let mut out = format!("### {}\n\n", format_title(story));
     let head = &story.head;
     let mut facts = vec![format_code(&head.id)];
@@ -67,7 +69,7 @@ fn render_run(story: &RunReport, details: &OperationDetails) -> String {
     for problem in &head.problems {
         out.push_str(&format!("\n**{}**\n", format_code(problem)));
     }
-    let mut blocks = group_nodes(&story.nodes, details, Paint::OFF);
+    let mut blocks = group_nodes(&story.nodes, RunReader::Others, Paint::OFF);
     blocks.retain(|(nodes, _)| nodes.iter().any(|node| !node.steps.is_empty() || !node.end.problems.is_empty()));
     // Failed nodes come first, and are cut last.
     blocks.order_by_key(|(nodes, _)| !nodes.iter().any(|node| node.end.is_failure()));

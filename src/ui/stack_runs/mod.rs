@@ -2,7 +2,7 @@
 
 mod stack_run_details;
 
-pub use stack_run_details::{StackWithOutcomes, render_log, render_run};
+pub use stack_run_details::{StackWithOutcomes, format_plan_counts, render_log, render_run};
 
 use super::terminal_text::{clean_line, cut_line, format_age, format_duration};
 use super::{Paint, TextTable, terminal_width};

@@ -1,7 +1,7 @@
 //! Tests which run `suil undo` takes back or forgets if none is named.
 
-use super::local_fleet::LocalFleet;
 use super::undone_runs::{declare, find_journal, journal_has, list_runs, undo, write_version};
+use crate::common::local_fleet::LocalFleet;
 use crate::common::node_sandbox::{NODE, NodeSandbox};
 use std::fs;
 

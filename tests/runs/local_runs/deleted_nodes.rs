@@ -1,7 +1,7 @@
 //! Tests the warning about a machine whose node has left the data.
 
-use super::local_fleet::LocalFleet;
 use crate::common::git::git;
+use crate::common::local_fleet::LocalFleet;
 use std::fs;
 
 const WARNING: &str = "\

@@ -1,8 +1,8 @@
 //! Anna can read all secrets, and the contractor Carl only those of staging.
 
 use super::environments::{APPLY_ALL, assert_says, start_stages, write_settings};
-use super::local_fleet::LocalFleet;
 use crate::common::files::{write_file, write_program};
+use crate::common::local_fleet::LocalFleet;
 use crate::common::processes::CommandOutput;
 use crate::common::test_key::{CASE_IDENTITY, CASE_RECIPIENT, IDENTITY, RECIPIENT};
 use regex::Regex;

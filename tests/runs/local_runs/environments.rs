@@ -1,7 +1,7 @@
 //! Runs and lookups in a workspace with staging and production.
 
-use super::local_fleet::LocalFleet;
 use crate::common::git::git;
+use crate::common::local_fleet::LocalFleet;
 
 pub const STAGING: [&str; 2] = ["n00", "n01"];
 pub const PRODUCTION: [&str; 2] = ["n02", "n03"];

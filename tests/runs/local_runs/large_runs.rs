@@ -1,6 +1,6 @@
 //! Tests runs with more nodes than may be open at once.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use crate::common::processes::CommandOutput;
 
 /// Runs suil with so few open files that only two nodes may wait with their session.

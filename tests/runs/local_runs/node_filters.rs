@@ -1,6 +1,6 @@
 //! Tests `--where` and `--exclude`.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 
 #[test]
 fn values_and_exclusions_narrow_a_selection() {

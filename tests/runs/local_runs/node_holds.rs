@@ -1,7 +1,7 @@
 //! Tests `suil hold`.
 
 use super::environments::{APPLY_ALL, ORDERED, PRODUCTION, STAGING, assert_says, start_stages, write_text};
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use std::fs;
 
 #[test]

@@ -1,6 +1,6 @@
 //! Tests the health that `suil status` reports.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use crate::common::node_sandbox::NodeSandbox;
 use crate::common::test_key::{IDENTITY, RECIPIENT};
 use serde_json::{Value, json};

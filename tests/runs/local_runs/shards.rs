@@ -1,6 +1,6 @@
 //! Tests `--shard`, `--facts stored` and `suil runs merge`.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use crate::common::{processes::CommandOutput, terraform_tree::find_suil_folder};
 use std::fs;
 

@@ -1,6 +1,6 @@
 //! Tests that nodes share the text of a template only if it is right for each of them.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use crate::common::test_key::{IDENTITY, RECIPIENT};
 
 /// The name of each template, its text, and its result on the node `NODE`.

@@ -1,6 +1,6 @@
 //! Tests that a few nodes that do not answer do not govern the others.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 
 #[test]
 fn unreachable_nodes_within_their_limit_stop_no_batch_and_hide_no_drift() {

@@ -1,6 +1,6 @@
 //! Tests when a node waits for another one, how it is reported, and what it gets if it changes while it waits.
 
-use super::local_fleet::LocalFleet;
+use crate::common::local_fleet::LocalFleet;
 use crate::common::processes::CommandOutput;
 use std::io::{Read, Write};
 use std::process::Stdio;

@@ -72,9 +72,8 @@ fn a_dry_run_is_reported_as_a_plan() {
     let want = "````text\n  planned, 1 operation · role demo · demo\n  + write ";
     assert!(markdown.contains(want), "a fence longer than what it holds: {markdown}");
     assert!(markdown.contains("      +```\n      +</details>\n````\n\n</details>\n"), "{markdown}");
-    // A later report of the same run has only the digests of contents.
     sandbox.suil(&["runs", "show", "--report", "markdown=later.md"]).expect(0);
-    assert!(sandbox.read("later.md").contains("      content  sha256 "), "{}", sandbox.read("later.md"));
+    assert_eq!(sandbox.read("later.md"), markdown);
 }
 
 #[test]

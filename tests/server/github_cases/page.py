@@ -95,6 +95,7 @@ def keep_apart(story, browser, folder, run):
     story.step({"do": "push", "repo": "acme/api", "files": {"README.md": "new"}})
     # A session lists its repositories when it begins.
     browser.call("DELETE", "/cookie")
+    show("#/locks?repo=acme%2Finfra", "Locks", "acme/infra", has=["stacks/a"])
     show("#/", "acme/api", "acme/api", lacks=["stacks/a", "applied"])
     browser.run("const select = document.querySelector('.top select'); select.value = 'acme/infra'; select.dispatchEvent(new Event('change'))")
     check("acme/infra", "acme/infra", has=["stacks/a", "applied"])
@@ -105,7 +106,7 @@ def keep_apart(story, browser, folder, run):
     show("#/stacks/stacks%2Fa?repo=acme%2Finfra", "stacks/a", "acme/infra", has=["Locked by anna"])
     show("#/stacks/stacks%2Fa?repo=acme%2Fapi", "stacks/a", "acme/api", has=["No run yet"], lacks=["Locked"])
     show("#/locks?repo=acme%2Fapi", "Locks", "acme/api", has=["No stack is locked"])
-    show("#/runs?repo=acme%2Fapi", "Runs", "acme/api", has=["No run matches"])
+    show("#/runs?repo=acme%2Fapi", "Stack runs", "acme/api", has=["No run matches"])
     wanted = {f"/v1/repos/acme/api/graph?run={run}": 404, "/v1/locks?repo=acme/none": 404, "/v1/locks?repo=acme/api&sate=x": 400}
     wrong += [f"{path}: {status(path)}" for path, code in wanted.items() if status(path) != code]
     story.step({"do": "push", "repo": "acme/api", "files": {"stackorder.yaml": "version: [\n"}})

@@ -40,6 +40,8 @@ fn calls(workspace: &ServedWorkspace, node_run: &str) -> Vec<(&'static str, Stri
         ("`GET /v1/nodes`", "/v1/nodes".to_owned()),
         ("`GET /v1/nodes/NAME`", "/v1/nodes/here.example.com".to_owned()),
         ("`GET /v1/nodes/NAME/modules`", "/v1/nodes/here.example.com/modules".to_owned()),
+        ("`GET /v1/nodes/NAME/values/KEY`", "/v1/nodes/here.example.com/values/status.title".to_owned()),
+        ("`GET /v1/node-runs/ID/groups`", format!("/v1/node-runs/{node_run}/groups")),
         ("`GET /v1/node-runs`", "/v1/node-runs".to_owned()),
         ("`GET /v1/node-runs/ID`", format!("/v1/node-runs/{node_run}")),
     ];

@@ -1,42 +1,9 @@
 //! Tests the page of `suil serve`.
 
+use super::page_steps::{is_quiet, look_at, see, sign_in};
 use super::web_driver::{Browser, Look};
 use crate::common::{git::git, served_workspace, web_server::WebServer};
 use serde_json::json;
-
-/// Checks that the page wrote nothing to the console, and sent requests only to the server.
-#[track_caller]
-fn is_quiet(browser: &Browser, server: &WebServer) {
-    assert_eq!(browser.said(), [""; 0]);
-    let home = server.url("");
-    let strange: Vec<String> = browser
-        .asked()
-        .into_iter()
-        .filter(|url| !url.starts_with(&home) && !url.starts_with("data:") && url != "about:blank")
-        .collect();
-    assert_eq!(strange, [""; 0]);
-}
-
-fn sign_in(server: &WebServer, look: Look) -> Browser {
-    let browser = Browser::start(look);
-    browser.open(&server.url("login"));
-    browser.until("return document.activeElement.id === 'token'");
-    browser.keys(&format!("{}\u{e007}", server.own_token.as_deref().expect("a token")));
-    browser.until("return location.pathname === '/' && document.readyState === 'complete'");
-    browser
-}
-
-/// Opens a view, and waits until it shows these words.
-#[track_caller]
-fn see(browser: &Browser, server: &WebServer, view: &str, words: &[&str]) {
-    browser.open(&server.url(&format!("#/{view}")));
-    for word in words {
-        browser.until(&format!(
-            "return document.querySelector('main')?.innerText.toLowerCase().includes({})",
-            json!(word.to_lowercase())
-        ));
-    }
-}
 
 #[test]
 #[ignore = "needs Chromium"]
@@ -87,9 +54,7 @@ fn every_view_shows_what_the_store_and_the_tree_say() {
         let name = if look.phone { "phone-dark" } else { "light" };
         for (n, (view, words)) in views.iter().enumerate() {
             see(&browser, &server, view, words);
-            browser.shot(&format!("serve-{name}-{n:02}"));
-            let wide = browser.run("return document.documentElement.scrollWidth - innerWidth");
-            assert!(wide.as_f64().is_some_and(|wide| wide <= 0.0), "`{view}` is wider than the screen, {name}");
+            look_at(&browser, &format!("serve-{name}-{n:02}"));
         }
         is_quiet(&browser, &server);
     }
@@ -193,14 +158,13 @@ fn a_browser_logs_in_and_out() {
     let tabs = browser.run(
         "return [...document.querySelectorAll('.tabs a')].filter((tab) => !tab.hidden).map((tab) => tab.innerText)",
     );
-    assert_eq!(tabs, json!(["Overview", "Nodes"]));
+    assert_eq!(tabs, json!(["Overview", "Nodes", "Node runs"]));
     browser
         .run("[...document.querySelectorAll('.top .link')].find((button) => button.innerText === 'Log out').click()");
     browser.until("return location.pathname === '/login'");
-    // A wrong token causes one line on the console, and nothing else does.
-    let said: Vec<String> =
-        browser.said().into_iter().filter(|line| !line.contains("/login") || !line.contains("403")).collect();
-    assert_eq!(said, [""; 0]);
+    // The request without a session and the wrong token cause a line on the console, and nothing else does.
+    let said = browser.said();
+    assert!(matches!(said.as_slice(), [first, second] if first.contains("401") && second.contains("403")), "{said:?}");
 }
 
 #[test]

@@ -63,6 +63,7 @@ impl Browser {
         }
         let wanted = json!({"capabilities": {"alwaysMatch": {
             "browserName": "chrome",
+            "acceptInsecureCerts": true,
             "goog:chromeOptions": options,
             "goog:loggingPrefs": {"browser": "ALL", "performance": "ALL"},
         }}});
@@ -119,6 +120,14 @@ impl Browser {
 
     pub fn open(&self, url: &str) {
         self.at("POST", "/url", Some(json!({"url": url})));
+    }
+
+    pub fn reload(&self) {
+        self.at("POST", "/refresh", Some(json!({})));
+    }
+
+    pub fn list_cookies(&self) -> Value {
+        self.at("GET", "/cookie", None)
     }
 
     /// Runs a script in the page, and returns its result.

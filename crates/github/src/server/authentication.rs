@@ -84,8 +84,8 @@ fn is_web_token(word: &str) -> bool {
 }
 
 /// The session id in the cookie.
-pub fn find_session_id(headers: &HeaderMap) -> Option<String> {
-    find_cookie(headers, sign_in::COOKIE).map(str::to_owned)
+pub fn find_session_id(server: &GithubServer, headers: &HeaderMap) -> Option<String> {
+    find_cookie(headers, &sign_in::name_cookie(server, sign_in::COOKIE)).map(str::to_owned)
 }
 
 /// Answers a request with credentials of a GitHub server, and tells the route who calls. Returns the request if it has
@@ -123,7 +123,7 @@ pub async fn authenticate_caller(
             };
         }
         None => {
-            let Some(session) = find_session_id(request.headers()) else { return Err((request, next)) };
+            let Some(session) = find_session_id(github, request.headers()) else { return Err((request, next)) };
             let origin = request.headers().get(header::ORIGIN).and_then(|origin| origin.to_str().ok());
             // Another page must not act in the name of the user.
             if !is_reading && origin != Some(github.settings.base_url.as_str()) {

@@ -197,6 +197,7 @@ async fn post_command(
 /// A cookie that no script can read.
 fn format_cookie(server: &GithubServer, name: &str, value: &str, seconds: i64) -> String {
     let secure = if server.settings.base_url.starts_with("https://") { "; Secure" } else { "" };
+    let name = sign_in::name_cookie(server, name);
     format!("{name}={value}; Path=/; HttpOnly; SameSite=Lax; Max-Age={seconds}{secure}")
 }
 
@@ -218,7 +219,8 @@ async fn get_sign_in_end(
 ) -> Result<Response, ApiError> {
     let field = |name: &str| asked.get(name).cloned().unwrap_or_default();
     let (code, state) = (field("code"), field("state"));
-    let browser = find_cookie(&headers, sign_in::STATE_COOKIE).unwrap_or_default().to_owned();
+    let cookie_name = sign_in::name_cookie(&api.server, sign_in::STATE_COOKIE);
+    let browser = find_cookie(&headers, &cookie_name).unwrap_or_default().to_owned();
     api.run_blocking(move |api| {
         let github = &api.server;
         let (session, next) = sign_in::finish(github, &code, &state, &browser)?;
@@ -231,7 +233,7 @@ async fn get_sign_in_end(
 async fn post_sign_out(State(api): State<Arc<GithubApi>>, headers: HeaderMap) -> Result<Response, ApiError> {
     api.run_blocking(move |api| {
         let github = &api.server;
-        if let Some(session) = find_session_id(&headers) {
+        if let Some(session) = find_session_id(github, &headers) {
             crate::store::login_rows::remove_session(&github.database, &session)?;
         }
         let cookie = format_cookie(github, sign_in::COOKIE, "", 0);

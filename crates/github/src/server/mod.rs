@@ -12,6 +12,6 @@ pub mod runner_api;
 mod runner_token;
 pub mod served_graphs;
 pub mod server_threads;
-mod sign_in;
+pub mod sign_in;
 mod webhooks;
 mod workers;

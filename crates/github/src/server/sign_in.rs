@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use suil_base::core::{Problem, clock};
 use suil_base::http::create_agent;
-use ureq::http::header;
+use ureq::http::{Uri, header};
 
 /// The cookie with the id of a session, and the one that binds a sign-in to a browser.
 pub const COOKIE: &str = "suil_session";
@@ -39,8 +39,14 @@ struct SessionContent {
     repos: Vec<String>,
 }
 
+/// Browsers do not keep cookies apart by port, so the name of a cookie has the port of the server.
+pub fn name_cookie(server: &GithubServer, name: &str) -> String {
+    let port = server.settings.base_url.parse::<Uri>().ok().and_then(|address| address.port_u16());
+    port.map_or_else(|| name.to_owned(), |port| format!("{name}_{port}"))
+}
+
 /// True for a path of this server. Browsers read `\` as `/`, and leave out tabs and line ends.
-fn is_own_path(path: &str) -> bool {
+pub fn is_own_path(path: &str) -> bool {
     path.starts_with('/') && !path.starts_with("//") && !path.contains(|c: char| c == '\\' || c.is_control())
 }
 

@@ -8,9 +8,12 @@ use super::build_catalogue::Catalogue;
 use super::node_entry::NodeEntry;
 use super::node_selection::NodeSelection;
 use super::workspace::Workspace;
+use std::collections::BTreeMap;
 use std::sync::Arc;
 use suil_base::core::{Place, PlainValue, Problem, Problems, Result, nearest::find_nearest};
-use suil_base::data::{ResolvedScalar, TaggedValue, YamlKind, YamlScalar, YamlValue, trace, trace_key};
+use suil_base::data::{
+    MergeStrategy, ResolvedScalar, TaggedContent, TaggedValue, YamlKind, YamlScalar, YamlValue, trace, trace_key,
+};
 
 /// The final value of a key, and the steps that led to it.
 #[derive(Clone, Debug)]
@@ -104,6 +107,27 @@ pub fn explain_value(
     let is_about_key = |warning: &&Problem| markers.iter().any(|(_, place)| warning.place == Some(*place));
     let warnings = catalogue.warnings.iter().filter(is_about_key).cloned().collect();
     Ok(ValueExplanation { node, provisional, key: key.to_owned(), touches, value, sources, warnings })
+}
+
+/// The dotted keys that a `!delete` in a layer of the node names, each with the place of its last such tag.
+pub fn list_deleted_keys(workspace: &Workspace, entry: &NodeEntry) -> Result<BTreeMap<String, Place>> {
+    let layer_key = workspace.node_file(&entry.name)?.layer_key(workspace, &entry.system)?;
+    let layers = workspace.layer_sets().get(workspace, &layer_key).layers(workspace, &entry.name)?;
+
+    let mut keys = BTreeMap::new();
+    layers.iter().for_each(|layer| add_deleted_keys(&layer.data, "", &mut keys));
+    Ok(keys)
+}
+
+fn add_deleted_keys(value: &TaggedValue, prefix: &str, keys: &mut BTreeMap<String, Place>) {
+    // Any other content has no tags in its keys.
+    let TaggedContent::Map(members) = &value.content else { return };
+    for (name, member) in members.iter() {
+        match member.value.tag.filter(|tag| tag.strategy == MergeStrategy::Delete) {
+            Some(tag) => drop(keys.insert(format!("{prefix}{name}"), tag.place)),
+            None => add_deleted_keys(&member.value, &format!("{prefix}{name}."), keys),
+        }
+    }
 }
 
 /// The parts of a dotted path. The data decide whether a dot belongs to a key, as in those of sysctl; `sites[0]` is

@@ -80,7 +80,7 @@ pub use data_slips::{DataSlip, find_data_slips};
 pub use deployment::deployment_schema;
 pub use environment_effects::warn_of_environment_effects;
 pub use environments::Environments;
-pub use explain::{ExplanationStep, ItemSource, ValueExplanation, explain_value};
+pub use explain::{ExplanationStep, ItemSource, ValueExplanation, explain_value, list_deleted_keys};
 pub use fact_dependency::FactDependency;
 pub use fact_store::{FactStore, ModuleFacts, PROBE};
 pub use hierarchy::Hierarchy;

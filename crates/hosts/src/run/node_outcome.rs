@@ -33,7 +33,7 @@ pub enum NodeOutcome {
 }
 
 /// The state of a node after its run, according to its health checks, services and ports.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+#[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum NodeHealth {
     Works,
     /// Something was broken by this run or by an unproven one, and works again.
@@ -44,6 +44,11 @@ pub enum NodeHealth {
 }
 
 impl NodeHealth {
+    pub fn parse(word: &str) -> Option<NodeHealth> {
+        let all = [NodeHealth::Works, NodeHealth::Recovered, NodeHealth::Broken, NodeHealth::Unproven];
+        all.into_iter().find(|health| health.as_str() == word)
+    }
+
     pub fn as_str(self) -> &'static str {
         match self {
             NodeHealth::Works => "works",

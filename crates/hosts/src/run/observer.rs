@@ -7,6 +7,9 @@ use crate::plan::Operation;
 use std::sync::Arc;
 use suil_base::core::Problem;
 
+/// The phase of a node that fetches its packages while it waits for its turn.
+pub(super) const DOWNLOADING: &str = "downloading packages";
+
 /// One event.
 #[derive(Clone, Debug)]
 pub enum HostRunEvent<'a> {

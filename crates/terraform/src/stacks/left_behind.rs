@@ -66,7 +66,27 @@ pub fn list_unapplied_stacks(
     store: &dyn Store,
     is_meant: impl Fn(&str) -> bool,
 ) -> Result<Vec<LeftBehindStack>, Problem> {
-    let last_applies = store.last_applies(&environment.repo)?;
+    let mut comparison = None;
+    judge_last_applies(&environment.repo, graph, store, is_meant, |stack, last| {
+        let begin =
+            || InputComparison { reader: InputReader::new(environment, graph), graph, known_commits: BTreeMap::new() };
+        comparison.get_or_insert_with(begin).find_difference(stack, last)
+    })
+}
+
+/// The same for all stacks, as far as the store tells. Without a checkout, their inputs cannot be compared.
+pub fn list_unfinished_stacks(graph: &Graph, store: &dyn Store) -> Result<Vec<LeftBehindStack>, Problem> {
+    judge_last_applies(&graph.repo, graph, store, |_| true, |_, _| Ok(None))
+}
+
+fn judge_last_applies(
+    repo: &str,
+    graph: &Graph,
+    store: &dyn Store,
+    is_meant: impl Fn(&str) -> bool,
+    mut compare_inputs: impl FnMut(&Stack, &LastApply) -> Result<Option<LeftBehindReason>, Problem>,
+) -> Result<Vec<LeftBehindStack>, Problem> {
+    let last_applies = store.last_applies(repo)?;
     let stacks = graph.stacks.iter().filter(|stack| !stack.external && is_meant(&stack.key));
     let recorded = Vec::from_iter(stacks.filter_map(|stack| Some((stack, last_applies.get(&stack.key)?))));
     if recorded.is_empty() {
@@ -76,8 +96,6 @@ pub fn list_unapplied_stacks(
     let working = store.locks()?.into_iter().filter(|lock| lock.liveness() == ProcessLiveness::Alive);
     let working_runs = BTreeSet::from_iter(working.map(|lock| lock.run));
     let readers = list_outdated_readers(graph, &last_applies);
-    let mut comparison =
-        InputComparison { reader: InputReader::new(environment, graph), graph, known_commits: BTreeMap::new() };
 
     let mut left = Vec::new();
     for (stack, last) in recorded.into_iter().filter(|(_, last)| !working_runs.contains(&last.run)) {
@@ -88,7 +106,7 @@ pub fn list_unapplied_stacks(
             ApplyEnd::Partial => Some(LeftBehindReason::Partial),
             ApplyEnd::Complete => {
                 let reads_old_outputs = readers.contains(stack.key.as_str());
-                comparison.find_difference(stack, last)?.or(reads_old_outputs.then_some(LeftBehindReason::NewOutputs))
+                compare_inputs(stack, last)?.or(reads_old_outputs.then_some(LeftBehindReason::NewOutputs))
             }
         };
         left.extend(reason.map(|reason| LeftBehindStack { key: stack.key.clone(), reason }));

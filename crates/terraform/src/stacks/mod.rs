@@ -69,7 +69,8 @@ mod written_files;
 
 pub use approved_plan::{ApprovedPlan, ApprovedPlans, PlanHistory};
 pub use left_behind::{
-    LeftBehindReason, LeftBehindStack, list_unapplied_stacks, list_undestroyed_stacks, list_unseen_removals,
+    LeftBehindReason, LeftBehindStack, list_unapplied_stacks, list_undestroyed_stacks, list_unfinished_stacks,
+    list_unseen_removals,
 };
 pub use newer_work::FetchedMain;
 pub use ordered_stacks::{OrderedStacks, SelectedStack, dependency_cycle_problem, unknown_stack_problem};

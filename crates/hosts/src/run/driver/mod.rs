@@ -31,13 +31,14 @@ use super::{HostRunContext, HostRunObserver, HostRunOptions, HostRunner, Planned
 use crate::catalogue::Catalogue;
 use crate::node::transport::host_key::{self, HostKey};
 use crate::node::{NodeFailure, NodeFailureReason, NodeSession, NodeTarget};
+use crate::run::record::plan_details::PlanDescriber;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 use suil_base::core::{Cancellation, Mask, Problem, Result, clock};
 use tokio::runtime::Runtime;
 
 /// The user's side of every run on nodes.
-pub trait HostFrontend: HostRunObserver {
+pub trait HostFrontend: HostRunObserver + PlanDescriber {
     /// A stage begins for this number of nodes.
     fn begin_stage(&self, title: &str, nodes: usize, changes_nodes: bool);
     fn end_stage(&self);

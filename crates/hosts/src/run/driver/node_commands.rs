@@ -93,7 +93,12 @@ impl HostDriver {
         hold: Option<&NodeHold>,
     ) -> Result<Vec<NodeResult<HoldChange>>> {
         let script = hold.map_or(NodeHold::LIFT_SCRIPT.to_owned(), NodeHold::to_script);
-        self.visit_selected(selected, "connecting", move |_, session| change_hold(session, script))
+        let changes = self.visit_selected(selected, "connecting", move |_, session| change_hold(session, script))?;
+
+        for change in changes.iter().filter(|change| change.answer.is_ok()) {
+            self.update_note(&change.node, |note| note.hold = hold.cloned());
+        }
+        Ok(changes)
     }
 
     /// Returns the results by name, including the nodes whose settings are invalid.

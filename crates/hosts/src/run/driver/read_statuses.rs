@@ -17,7 +17,12 @@ impl HostDriver {
         self.runtime.block_on(self.context.idle_sessions.close());
         looked_up?;
 
-        self.visit_selected(selected, "connecting", read_status)
+        let statuses = self.visit_selected(selected, "connecting", read_status)?;
+        for NodeResult { node, answer, .. } in &statuses {
+            let Ok(NodeStatus { hold, unproven_run, .. }) = answer else { continue };
+            self.update_note(node, |note| (note.hold, note.unproven_run) = (hold.clone(), unproven_run.clone()));
+        }
+        Ok(statuses)
     }
 
     /// A health check may contain a looked-up address, so it gets the same facts as in a run. Each node reports the problems of

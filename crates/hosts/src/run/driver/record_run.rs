@@ -2,10 +2,10 @@
 
 use super::HostDriver;
 use crate::plan::{Plan, PlanDocument};
-use crate::run::record::prune_records::prune_records;
+use crate::run::record::{attention_note::AttentionNote, plan_details::PlanDetails, prune_records::prune_records};
 use crate::run::{
-    HostRunObserver, HostRunResult, NewRunRecord, NodeOutcome, NodeRecord, ObserverPair, PlannedRun, RecordedConfigs,
-    RunMetadata, RunMode, RunRecorder,
+    HostRunObserver, HostRunResult, NewRunRecord, NodeHealth, NodeOutcome, NodeRecord, ObserverPair, PlannedRun,
+    RecordedConfigs, RunMetadata, RunMode, RunRecorder,
 };
 use std::sync::Arc;
 use suil_base::core::{PlainValue, Problem, clock, problem::ProblemKind};
@@ -34,6 +34,7 @@ impl HostDriver {
             root: self.context.workspace.root(),
             started: clock::now(),
             plan: PlanDocument { plan, mask: self.mask(), more },
+            details: &PlanDetails::describe(plan, &*self.frontend),
         };
         let recorder = match record.write() {
             Err(problem) if mode == RunMode::DryRun => {
@@ -44,7 +45,37 @@ impl HostDriver {
             written => written?,
         };
         recorder.report_failures_to(self.frontend.clone());
+        if matches!(mode, RunMode::Apply | RunMode::DryRun) {
+            self.note_planned_nodes(plan);
+        }
         Ok(Arc::new(recorder))
+    }
+
+    /// Changes what this clone knows of the hold and the unproven run of a node.
+    pub(super) fn update_note(&self, node: &str, change: impl FnOnce(&mut AttentionNote)) {
+        AttentionNote::update(self.context.workspace.root(), node, self.mask(), change);
+    }
+
+    fn note_planned_nodes(&self, plan: &Plan) {
+        // A node with a problem may not have been read at all.
+        for node in plan.nodes.iter().filter(|node| node.problems.is_empty() || node.hold.is_some()) {
+            let seen = AttentionNote { hold: node.hold.as_deref().cloned(), unproven_run: node.unproven_run.clone() };
+            self.update_note(&node.node, |note| *note = seen);
+        }
+    }
+
+    fn note_checked_nodes(&self, run: &str, outcomes: &[(String, NodeOutcome)]) {
+        for (node, outcome) in outcomes {
+            match (outcome, outcome.health()) {
+                (_, Some(NodeHealth::Unproven)) => {
+                    self.update_note(node, |note| note.unproven_run = Some(run.to_owned()))
+                }
+                (NodeOutcome::Done { .. }, _) | (_, Some(NodeHealth::Works | NodeHealth::Recovered)) => {
+                    self.update_note(node, |note| note.unproven_run = None);
+                }
+                _ => {}
+            }
+        }
     }
 
     /// Applies the plan. Events go to the user, to the record, and to `observer`.
@@ -75,7 +106,11 @@ impl HostDriver {
 
     /// Completes the record, and removes old records. A failure does not affect the run.
     pub fn finish_record(&self, recorder: &RunRecorder, outcomes: &[(String, NodeOutcome)], exit: u8) {
+        if self.options.mode != RunMode::Command {
+            self.note_checked_nodes(&recorder.to_record().id, outcomes);
+        }
         recorder.finish(outcomes, exit);
+
         let workspace = &self.context.workspace;
         if let Err(problem) = prune_records(workspace.root(), workspace.run_retention(), clock::now(), false, &|node| {
             workspace.has_node(node)

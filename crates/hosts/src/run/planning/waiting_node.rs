@@ -6,6 +6,7 @@ use crate::node::ParkedSession;
 use crate::plan::{NodePlan, crashing_units};
 use crate::run::history::memory_writer::MemoryWriter;
 use crate::run::node::{apply_node, needs_upkeep};
+use crate::run::observer::DOWNLOADING;
 use crate::run::read::further_packages::build_download_script;
 use crate::run::read::planned_node::PlannedNode;
 use crate::run::read::{remote_revisions, saved_nodes};
@@ -13,8 +14,6 @@ use crate::run::{HostRunEvent, HostRunner, NodeOutcome, RunMode, layer_runner};
 use std::time::Duration;
 use suil_base::core::{Problem, Problems};
 use tokio::task::JoinHandle;
-
-const DOWNLOADING: &str = "downloading packages";
 
 pub struct WaitingNode {
     pub summary: Box<NodeSummary>,

@@ -212,13 +212,19 @@ impl FactsFolder {
             return Ok(());
         }
 
-        if !self.path.is_dir() {
-            if let Some(facts) = self.path.parent() {
-                file::ensure_private_folder(facts)?;
-            }
-            file::ensure_private_folder(&self.path)?;
-        }
+        self.create()?;
         file::write_unsynced(&path, text.as_bytes(), 0o600)
+    }
+
+    /// Creates the folder, unless it exists.
+    pub(super) fn create(&self) -> Result<(), Problem> {
+        if self.path.is_dir() {
+            return Ok(());
+        }
+        if let Some(facts) = self.path.parent() {
+            file::ensure_private_folder(facts)?;
+        }
+        file::ensure_private_folder(&self.path)
     }
 }
 

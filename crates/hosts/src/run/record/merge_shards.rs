@@ -1,8 +1,11 @@
 //! `suil runs merge`: joins the records of all shards into the record of one run.
 
 use super::lookup_record::LOOKUPS_FILE;
+use super::plan_details::PlanDetails;
 use super::run_history::{RecordedOutcome, RunRecord};
-use super::run_recorder::{RecordedConfigs, VERSION, find_next_id, link_latest, move_into_place, write_new_file};
+use super::run_recorder::{
+    RecordedConfigs, VERSION, find_next_id, link_latest, move_into_place, write_details, write_new_file,
+};
 use super::shard_records::{ShardRecord, open_shards};
 use super::value_table::{NodeRecord, ValueTable};
 use crate::catalogue::Workspace;
@@ -18,6 +21,7 @@ const EXIT_CODES: [i64; 5] = [0, 2, 3, 1, 130];
 #[derive(Default)]
 struct MergedRun {
     plans: BTreeMap<String, PlainValue>,
+    details: PlanDetails,
     outcomes: BTreeMap<String, RecordedOutcome>,
     configs: BTreeMap<String, NodeRecord>,
     values: ValueTable,
@@ -120,10 +124,11 @@ impl MergedRun {
                 self.events.push(event);
             }
         }
-        let mut planned = Vec::new();
+        let (mut planned, details) = (Vec::new(), run.details()?);
         for mut plan in list(run.plan()?.as_ref(), "nodes") {
             let (node, mut own) = (read_node(&plan), list(Some(&plan), "operations"));
             let earlier = list(self.plans.get(&node), "operations");
+            self.details.add_round(&node, earlier.len(), &details);
             own.iter_mut().for_each(|operation| shift_ids(operation, "id", earlier.len()));
             plan.set("operations", [earlier, own].concat());
             planned.push(node.clone());
@@ -162,6 +167,7 @@ impl MergedRun {
             ("max_failures", PlainValue::Null),
         ];
         write_new_file(&folder.join("plan.json"), &(PlainValue::from_iter(plan).to_json() + "\n"))?;
+        write_details(folder, &self.details)?;
         if !self.lookups.is_empty() {
             let lookups = PlainValue::from_iter([version(), ("lookups", self.lookups.into_iter().collect())]);
             write_new_file(&folder.join(LOOKUPS_FILE), &lookups.to_yaml())?;

@@ -1,10 +1,12 @@
 //! `events.jsonl` in a run's record: one line for each event, written at once.
 
 use crate::run::RunMode;
-use crate::run::observer::HostRunEvent;
+use crate::run::observer::{DOWNLOADING, HostRunEvent};
+use std::collections::HashMap;
 use std::fs;
 use std::io::Write;
-use suil_base::core::{PlainValue, clock};
+use std::time::Instant;
+use suil_base::core::{PlainValue, Problem, ProblemNote, clock};
 
 /// The open file. It always ends with a complete line.
 #[derive(Debug)]
@@ -30,6 +32,48 @@ impl RunEventLog {
             Err(error) => self.file.set_len(self.size).and(Err(error)),
         }
     }
+}
+
+/// When the turn of each node has begun.
+#[derive(Default)]
+pub(crate) struct NodeTimes(HashMap<String, Instant>);
+
+impl NodeTimes {
+    /// Returns the seconds of a node that has finished with this event.
+    pub fn observe(&mut self, event: &HostRunEvent<'_>) -> Option<f64> {
+        match event {
+            HostRunEvent::Phase { phase: DOWNLOADING, .. } => None,
+            HostRunEvent::Phase { node, .. }
+            | HostRunEvent::Sent { node, .. }
+            | HostRunEvent::Starting { node, .. } => {
+                self.0.entry((*node).to_owned()).or_insert_with(clock::instant);
+                None
+            }
+            HostRunEvent::Finished { node, .. } => {
+                self.0.get(*node).map(|begun| round_to_milliseconds(begun.elapsed().as_secs_f64()))
+            }
+            _ => None,
+        }
+    }
+}
+
+/// A problem of a node with all its lines. The summary has only the first.
+pub(crate) fn describe_problem(node: &str, problem: &Problem) -> PlainValue {
+    let describe_note = |note: &ProblemNote| match note.place {
+        Some(place) => format!("{} {place}", note.text),
+        None => note.text.clone(),
+    };
+    let notes = problem.expected.iter().cloned().chain(problem.notes.iter().map(describe_note));
+
+    PlainValue::from_iter([
+        ("at", PlainValue::from(clock::format_timestamp(clock::now()))),
+        ("event", PlainValue::from("problem")),
+        ("node", PlainValue::from(node)),
+        ("problem", PlainValue::from(&problem.what)),
+        ("place", PlainValue::from(problem.place.map(|place| place.to_string()))),
+        ("notes", notes.map(PlainValue::from).collect()),
+        ("help", PlainValue::from(problem.help.clone())),
+    ])
 }
 
 pub(crate) fn round_to_milliseconds(seconds: f64) -> f64 {

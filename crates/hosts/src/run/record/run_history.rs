@@ -12,6 +12,7 @@ pub use recorded_outcome::{RecordedOutcome, RunSummaryFile};
 pub use run_report::RunReport;
 pub use run_summary::{HostRunState, RunSummary};
 
+use super::plan_details::{DETAILS_FILE, PlanDetails};
 use super::run_recorder::{CONFIGS_FILE, INCOMPLETE, VERSION};
 use super::value_table::{NodeRecord, ValueTable};
 use chrono::{DateTime, NaiveDateTime, Utc};
@@ -166,6 +167,15 @@ impl RunRecord {
         self.check_version("plan.json", plan).map(Some)
     }
 
+    /// `details.json`. It is empty for an older record, and for a run without work.
+    pub fn details(&self) -> Result<PlanDetails, Problem> {
+        let Some(text) = self.text(DETAILS_FILE)? else { return Ok(PlanDetails::default()) };
+        let details: PlanDetails =
+            serde_json::from_str(&text).map_err(|why| self.explain_broken_file(DETAILS_FILE, &why.to_string()))?;
+        self.check_version(DETAILS_FILE, PlainValue::from_iter([("version", PlainValue::Int(details.version))]))?;
+        Ok(details)
+    }
+
     /// The events in chronological order, without an incomplete last line.
     pub fn events(&self) -> Result<Vec<PlainValue>, Problem> {
         let Some(text) = self.text("events.jsonl")? else { return Ok(Vec::new()) };
@@ -240,6 +250,23 @@ impl RunRecord {
             outcomes.iter_mut().for_each(|(_, end)| end.forget_missing_events());
         }
         Ok(outcomes)
+    }
+
+    /// The results as people should see them. Unlike [`RunRecord::outcomes`], it does not assume the worst of a run that is
+    /// still at work, or that has not got past its plan.
+    pub fn current_outcomes(&self) -> Result<Vec<(String, RecordedOutcome)>, Problem> {
+        // This is asked first, since the run may end at any moment.
+        let is_running = self.is_running();
+        if let Some(summary) = self.summary_file()? {
+            return Ok(summary.nodes);
+        }
+
+        let (plan, events) = (self.plan()?.unwrap_or_default(), self.events()?);
+        let has_begun = events.iter().any(|event| event.get("event").and_then(PlainValue::as_str) != Some("run"));
+        if is_running || !has_begun && !self.is_incomplete() {
+            return Ok(recorded_outcome::derive_progress(&plan, &events, has_begun));
+        }
+        self.outcomes()
     }
 
     fn read_shared_configs(&self) -> Result<Option<&SharedConfigs>, Problem> {

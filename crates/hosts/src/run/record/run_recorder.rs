@@ -1,7 +1,8 @@
 //! Writes the record of a run, `.runs/<timestamp>/`. It contains no secrets; `docs/hosts/runs.md` describes all files.
 
 use super::git_commit;
-use super::run_event_log::{RunEventLog, describe_event, round_to_milliseconds};
+use super::plan_details::{DETAILS_FILE, PlanDetails};
+use super::run_event_log::{NodeTimes, RunEventLog, describe_event, describe_problem, round_to_milliseconds};
 use super::run_history::{RunRecord, parse_run_id};
 use super::value_table::{NodeRecord, ValueTable};
 use crate::plan::PlanDocument;
@@ -41,6 +42,7 @@ pub struct RunRecorder {
     listener: OnceLock<Arc<dyn HostRunObserver>>,
     begun: Instant,
     before: Duration,
+    node_times: Mutex<NodeTimes>,
     /// Problems that do not belong to a node.
     beside: Mutex<Vec<String>>,
     /// Tells other processes that the run goes on.
@@ -102,6 +104,7 @@ pub struct NewRunRecord<'a> {
     pub about: &'a RunMetadata,
     pub configs: RecordedConfigs<'a>,
     pub plan: PlanDocument<'a>,
+    pub details: &'a PlanDetails,
 }
 
 impl NewRunRecord<'_> {
@@ -121,7 +124,7 @@ impl NewRunRecord<'_> {
     }
 
     fn write_to(&self, runs: &Path) -> Result<RunRecorder, Problem> {
-        let NewRunRecord { root, started: at, about, ref configs, ref plan } = *self;
+        let NewRunRecord { root, started: at, about, ref configs, ref plan, details } = *self;
         let mask = plan.mask;
         file::ensure_private_folder(runs)?;
         file::ignore_in_git(runs)?;
@@ -132,6 +135,7 @@ impl NewRunRecord<'_> {
             serde_json::to_writer_pretty(&mut *out, plan)?;
             out.write_all(b"\n")
         })?;
+        write_details(aside.path(), details)?;
         write_new_file(
             &aside.path().join("run.yaml"),
             &mask.apply_to_plain_value(&about.to_plain_value(at, git_commit::read_commit(root))).to_yaml(),
@@ -153,6 +157,7 @@ impl NewRunRecord<'_> {
             listener: OnceLock::new(),
             begun: clock::instant(),
             before: about.before,
+            node_times: Mutex::default(),
             beside: Mutex::default(),
             _lock: lock,
             _temporary: None,
@@ -178,6 +183,10 @@ impl RunRecorder {
     /// Closes `events.jsonl`, and writes `summary.yaml` with one entry per node, in the order of the catalogue. `exit`
     /// is suil's exit code.
     pub fn finish(&self, outcomes: &[(String, NodeOutcome)], exit: u8) {
+        for (node, outcome) in outcomes {
+            outcome.problems().into_iter().for_each(|problem| self.append(&describe_problem(node, problem)));
+        }
+
         let ended = PlainValue::from(clock::format_timestamp(clock::now()));
         let seconds = round_to_milliseconds((self.before + self.begun.elapsed()).as_secs_f64());
         let counts: PlainValue = OUTCOME_NAMES
@@ -257,7 +266,11 @@ impl HostRunObserver for RunRecorder {
             event,
             HostRunEvent::RecordFailed { .. } | HostRunEvent::Printed { .. } | HostRunEvent::Warning { .. }
         ) {
-            self.append(&describe_event(event));
+            let mut line = describe_event(event);
+            if let Some(seconds) = self.node_times.lock().observe(event) {
+                line.set("seconds", seconds);
+            }
+            self.append(&line);
         }
     }
 }
@@ -308,6 +321,14 @@ fn write_first_event(
     ]);
     log.set_len(0)?;
     log.write_all((mask.apply_to_plain_value(&line).to_json_line() + "\n").as_bytes())
+}
+
+/// A run without work has no such file.
+pub(super) fn write_details(record: &Path, details: &PlanDetails) -> Result<(), Problem> {
+    if details.is_empty() {
+        return Ok(());
+    }
+    create_file(&record.join(DETAILS_FILE), |out| Ok(serde_json::to_writer(out, details)?))
 }
 
 pub(super) fn write_new_file(path: &Path, text: &str) -> Result<(), Problem> {

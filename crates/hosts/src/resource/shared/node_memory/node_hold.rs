@@ -42,8 +42,13 @@ impl NodeHold {
         };
 
         let hold = parsed.unwrap_or_else(|reason| NodeHold { by: "someone".to_owned(), reason, ..NodeHold::default() });
-        let end = hold.until.as_deref().and_then(|until| DateTime::parse_from_rfc3339(until).ok());
-        end.is_none_or(|end| end > clock::now()).then_some(hold)
+        Some(hold).filter(NodeHold::is_in_force)
+    }
+
+    /// False once the hold has expired.
+    pub fn is_in_force(&self) -> bool {
+        let end = self.until.as_deref().and_then(|until| DateTime::parse_from_rfc3339(until).ok());
+        end.is_none_or(|end| end > clock::now())
     }
 
     pub fn to_script(&self) -> String {

@@ -5,6 +5,9 @@ use super::{RecordedOutcome, RunHistory, RunRecord};
 use crate::plan::undo::StoppedRun;
 use crate::run::RunMode;
 use std::collections::{BTreeMap, BTreeSet};
+use std::fs::File;
+use std::io::{BufRead, BufReader, ErrorKind};
+use std::path::Path;
 use suil_base::core::Problem;
 
 /// The newest run that began to apply a plan with some node.
@@ -34,12 +37,23 @@ impl RunRecord {
 
     /// True if the run applied its plan. A dry run, a run that the user declined and a refused plan did not.
     pub fn was_applied(&self) -> Result<bool, Problem> {
-        // Within a JSON string, the quotes would be escaped.
-        Ok(self.text("events.jsonl")?.is_some_and(|text| text.contains(r#""event":"applying""#)))
+        let fail = |error: &std::io::Error| Problem::io("read", Path::new(&self.display_path("events.jsonl")), error);
+        let events = match File::open(self.path.join("events.jsonl")) {
+            Err(error) if error.kind() == ErrorKind::NotFound => return Ok(false),
+            opened => BufReader::new(opened.map_err(|error| fail(&error))?),
+        };
+
+        // The event is among the first of very many. Within a JSON string, the quotes would be escaped.
+        for line in events.split(b'\n') {
+            if String::from_utf8_lossy(&line.map_err(|error| fail(&error))?).contains(r#""event":"applying""#) {
+                return Ok(true);
+            }
+        }
+        Ok(false)
     }
 
     /// Each run that this undo has taken back, with the node.
-    fn list_undone_runs(&self) -> Result<Vec<(String, String)>, Problem> {
+    pub fn list_undone_runs(&self) -> Result<Vec<(String, String)>, Problem> {
         let done: BTreeSet<String> =
             self.outcomes()?.into_iter().filter(|(_, outcome)| outcome.is_done()).map(|(node, _)| node).collect();
 

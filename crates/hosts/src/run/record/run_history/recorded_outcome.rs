@@ -1,6 +1,8 @@
 //! The results of the nodes in a recorded run.
 
-use crate::run::node_outcome::OUTCOME_NAMES;
+use crate::run::node_outcome::{NodeHealth, OUTCOME_NAMES};
+use crate::run::observer::DOWNLOADING;
+use std::collections::HashMap;
 use suil_base::core::PlainValue;
 
 /// `summary.yaml`.
@@ -16,14 +18,16 @@ pub struct RunSummaryFile {
 }
 
 /// The result of one node.
-#[derive(Clone, PartialEq, Eq, Debug, Default)]
+#[derive(Clone, PartialEq, Eq, Hash, Debug, Default)]
 pub struct RecordedOutcome {
-    /// One of [`OUTCOME_NAMES`].
+    /// One of [`OUTCOME_NAMES`], or `running`.
     pub outcome: String,
     /// The number of performed operations.
     pub operations: usize,
     pub planned: usize,
     pub problems: Vec<String>,
+    /// `None` if nothing has checked the node.
+    pub health: Option<NodeHealth>,
     /// True if the run did not record the result, so the last problem was concluded from its events.
     pub(super) is_derived: bool,
 }
@@ -48,14 +52,23 @@ impl RecordedOutcome {
         RecordedOutcome { operations, planned, ..self }
     }
 
-    /// `{outcome, operations, planned, problems}`
+    /// `{outcome, operations, planned, problems}`, and `health` if the node was checked.
     pub(crate) fn to_plain_value(&self) -> PlainValue {
-        PlainValue::from_iter([
+        let mut outcome = PlainValue::from_iter([
             ("outcome", PlainValue::from(&self.outcome)),
             ("operations", PlainValue::from(self.operations)),
             ("planned", PlainValue::from(self.planned)),
             ("problems", self.problems.iter().map(PlainValue::from).collect()),
-        ])
+        ]);
+        if let Some(health) = self.health {
+            outcome.set("health", health.as_str());
+        }
+        outcome
+    }
+
+    /// True if the node is at work, or waits for its turn or for a later round.
+    pub fn is_open(&self) -> bool {
+        matches!(self.outcome.as_str(), "running" | "waiting")
     }
 
     /// True if the run did not reach its goal for the node.
@@ -90,6 +103,7 @@ fn parse_outcome(end: &PlainValue) -> RecordedOutcome {
         operations: count("operations"),
         planned: count("planned"),
         problems: get_texts(end, "problems"),
+        health: NodeHealth::parse(&get_text(end, "health")),
         is_derived: false,
     }
 }
@@ -110,25 +124,69 @@ pub(super) fn to_number(value: &PlainValue) -> Option<f64> {
     }
 }
 
-/// The progress of each planned node in a run without a summary.
+/// The result of each planned node in a run that was killed.
 pub(super) fn derive_outcomes(plan: &PlainValue, events: &[PlainValue]) -> Vec<(String, RecordedOutcome)> {
-    let nodes = plan.get_list("nodes");
+    judge_nodes(plan, events, derive_outcome)
+}
+
+/// The progress of each planned node in a run that is at work, or that has not begun to apply its plan.
+pub(super) fn derive_progress(
+    plan: &PlainValue,
+    events: &[PlainValue],
+    has_begun: bool,
+) -> Vec<(String, RecordedOutcome)> {
+    judge_nodes(plan, events, |node, events| {
+        let mut end = derive_outcome(node, events);
+        if !end.is_derived {
+            return end;
+        }
+
+        // The last problem says that the run has ended.
+        end.problems.pop();
+        end.problems.extend(get_texts(node, "problems"));
+        let has_work = end.planned > 0 || node.get("unproven_run").is_some();
+        let has_turn = events.iter().any(|event| get_text(event, "phase") != DOWNLOADING);
+        let word = if has_turn {
+            "running"
+        } else if !end.problems.is_empty() {
+            "not reached"
+        } else if !has_work {
+            "nothing to do"
+        } else if has_begun {
+            "waiting"
+        } else {
+            "planned"
+        };
+        RecordedOutcome { outcome: word.to_owned(), ..end }
+    })
+}
+
+/// Calls `judge` with the plan and the events of each node.
+fn judge_nodes(
+    plan: &PlainValue,
+    events: &[PlainValue],
+    judge: impl Fn(&PlainValue, &[&PlainValue]) -> RecordedOutcome,
+) -> Vec<(String, RecordedOutcome)> {
     let name = |node: &PlainValue| node.get("node").and_then(PlainValue::as_str).map(str::to_owned);
-    let nodes = nodes.iter().filter_map(|node| Some((name(node)?, node)));
-    let planned = nodes.map(|(name, node)| (name.clone(), derive_outcome(&name, node, events)));
+    let mut by_node: HashMap<Option<String>, Vec<&PlainValue>> = HashMap::new();
+    events.iter().for_each(|event| by_node.entry(name(event)).or_default().push(event));
+
+    let planned = plan.get_list("nodes").iter().filter_map(|node| {
+        let events = by_node.get(&name(node)).map_or(&[][..], Vec::as_slice);
+        Some((name(node)?, judge(node, events)))
+    });
 
     let waits = RecordedOutcome { outcome: "waiting".to_owned(), ..RecordedOutcome::default() };
     let waiting = plan.get_list("waiting").iter().filter_map(|node| Some((name(node)?, waits.clone())));
     planned.chain(waiting).collect()
 }
 
-fn derive_outcome(name: &str, node: &PlainValue, events: &[PlainValue]) -> RecordedOutcome {
-    let own = events.iter().filter(|event| event.get("node").and_then(PlainValue::as_str) == Some(name));
+fn derive_outcome(node: &PlainValue, events: &[&PlainValue]) -> RecordedOutcome {
     let mut end = RecordedOutcome { planned: node.get_list("operations").len(), ..RecordedOutcome::default() };
     // The operations that have begun, with their titles. Watched services end after later operations.
     let (mut begun, mut told) = (Vec::new(), None);
     let (mut sent, mut answered) = (0, 0);
-    for event in own {
+    for event in events {
         let id = event.get("operation").and_then(PlainValue::as_int).unwrap_or(0);
         match event.get("event").and_then(PlainValue::as_str) {
             Some("starting") => begun.push((id, get_text(event, "title"))),

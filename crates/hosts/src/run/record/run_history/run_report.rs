@@ -3,6 +3,8 @@
 use super::RunRecord;
 use super::recorded_outcome::{RecordedOutcome, get_text, get_texts, to_number};
 use super::run_summary::{HostRunState, RunSummary};
+use crate::run::NodeHealth;
+use crate::run::record::plan_details::DetailLines;
 use serde::{Serialize, Serializer};
 use std::collections::{HashMap, HashSet};
 use suil_base::core::{OrderBy, PlainValue, Problem, clock};
@@ -47,7 +49,34 @@ pub struct NodeReport {
     pub roles: Vec<String>,
     pub modules: Vec<String>,
     pub end: RecordedOutcome,
+    /// The time from the beginning of its turn to its result. Like the next two, older records lack it.
+    pub seconds: Option<f64>,
+    /// The health checks that its plan announced.
+    pub checks: DetailLines,
+    /// The problems of `end` with all their lines.
+    pub errors: Vec<RecordedProblem>,
     pub steps: Vec<OperationReport>,
+}
+
+/// A problem as the terminal showed it.
+#[derive(Clone, PartialEq, Debug, Default, Serialize)]
+pub struct RecordedProblem {
+    pub what: String,
+    pub place: Option<String>,
+    pub notes: Vec<String>,
+    pub help: Option<String>,
+}
+
+impl RecordedProblem {
+    fn from_event(event: &PlainValue) -> RecordedProblem {
+        let find_text = |key: &str| event.get(key).and_then(PlainValue::as_str).map(str::to_owned);
+        RecordedProblem {
+            what: get_text(event, "problem"),
+            place: find_text("place"),
+            notes: get_texts(event, "notes"),
+            help: find_text("help"),
+        }
+    }
 }
 
 /// The report of one operation.
@@ -68,6 +97,8 @@ pub struct OperationReport {
     pub output: String,
     /// `diff` of the plan: attributes before and after, with digests of contents.
     pub diff: PlainValue,
+    /// The masked diff of its content, and its notes. `None` in an older record, and past the limit of size.
+    pub details: Option<DetailLines>,
     pub triggered_by: Vec<String>,
     /// `file:line:column` of the declaration.
     pub place: Option<String>,
@@ -84,8 +115,9 @@ pub enum OperationStatus {
     InDoubt,
     #[default]
     NotPerformed,
-    /// From a dry run, or from a run that the user declined.
+    /// From a dry run or a run that the user declined, or still to come.
     Planned,
+    Running,
 }
 
 impl OperationStatus {
@@ -97,6 +129,7 @@ impl OperationStatus {
             OperationStatus::InDoubt => "in doubt",
             OperationStatus::NotPerformed => "not performed",
             OperationStatus::Planned => "planned",
+            OperationStatus::Running => "running",
         }
     }
 }
@@ -111,7 +144,8 @@ impl RunRecord {
     /// Reads the whole record.
     pub fn report(&self) -> Result<RunReport, Problem> {
         let head = self.summary()?;
-        let (plan, ends, events) = (self.plan()?, self.outcomes()?, self.events()?);
+        let (plan, ends, events) = (self.plan()?, self.current_outcomes()?, self.events()?);
+        let details = self.details()?;
         let told = OperationEvents::from_events(&events);
         let planned =
             plan.as_ref().and_then(|plan| plan.get("nodes")).and_then(PlainValue::as_list).unwrap_or_default();
@@ -124,7 +158,13 @@ impl RunRecord {
             let mut steps: Vec<OperationReport> =
                 operations.unwrap_or_default().iter().map(|op| told.to_report(&node, op, &end)).collect();
             told.doubt_unproven(&node, &mut steps);
-            nodes.push(NodeReport { node, end, steps, ..NodeReport::default() });
+            for (position, step) in steps.iter_mut().enumerate() {
+                step.details = details.find_operation(&node, position);
+            }
+
+            let (seconds, errors) = (told.seconds.get(node.as_str()).copied(), told.list_problems(&node, &end));
+            let checks = details.find_checks(&node).unwrap_or_default();
+            nodes.push(NodeReport { node, end, seconds, checks, errors, steps, ..NodeReport::default() });
         }
         if head.state == HostRunState::Configs {
             nodes.extend(self.nodes()?.into_iter().map(|node| NodeReport { node, ..NodeReport::default() }));
@@ -147,7 +187,11 @@ struct OperationEvents<'a> {
     ended: HashMap<(&'a str, i64), &'a PlainValue>,
     /// For each node, the last operation that it may have started.
     begun: HashMap<&'a str, i64>,
+    started: HashSet<(&'a str, i64)>,
     undone: HashSet<(&'a str, i64)>,
+    /// The time of each node, and the events of its problems.
+    seconds: HashMap<&'a str, f64>,
+    problems: HashMap<&'a str, Vec<&'a PlainValue>>,
     /// The events that name the operations which a node may undo by itself.
     unproven: HashMap<&'a str, Vec<&'a PlainValue>>,
 }
@@ -157,15 +201,23 @@ impl<'a> OperationEvents<'a> {
         let mut told = OperationEvents::default();
         for event in events {
             let word = |key: &str| event.get(key).and_then(PlainValue::as_str);
-            if let (Some("undone"), Some(node)) = (word("event"), word("node")) {
-                let ids = event.get_list("operations");
-                told.undone.extend(ids.iter().filter_map(PlainValue::as_int).map(|id| (node, id)));
+            let Some(node) = word("node") else { continue };
+            match word("event") {
+                Some("undone") => {
+                    let ids = event.get_list("operations");
+                    told.undone.extend(ids.iter().filter_map(PlainValue::as_int).map(|id| (node, id)));
+                }
+                Some("finished") => {
+                    told.seconds.extend(event.get("seconds").and_then(to_number).map(|took| (node, took)))
+                }
+                Some("problem") => told.problems.entry(node).or_default().push(event),
+                _ => {}
             }
-            let (Some(node), Some(id)) = (word("node"), event.get("operation").and_then(PlainValue::as_int)) else {
-                continue;
-            };
+
+            let Some(id) = event.get("operation").and_then(PlainValue::as_int) else { continue };
             match word("event") {
                 Some("starting") => {
+                    told.started.insert((node, id));
                     told.begun.entry(node).and_modify(|last| *last = id.max(*last)).or_insert(id);
                 }
                 Some("sent") => drop(told.begun.insert(node, id)),
@@ -175,6 +227,18 @@ impl<'a> OperationEvents<'a> {
             }
         }
         told
+    }
+
+    /// A problem without an event has only its first line.
+    fn list_problems(&self, node: &str, end: &RecordedOutcome) -> Vec<RecordedProblem> {
+        let complete = |what: &String| {
+            let mut events = self.problems.get(node).into_iter().flatten();
+            match events.rfind(|event| get_text(event, "problem") == *what) {
+                Some(event) => RecordedProblem::from_event(event),
+                None => RecordedProblem { what: what.clone(), ..RecordedProblem::default() },
+            }
+        };
+        end.problems.iter().map(complete).collect()
     }
 
     /// An operation that is done is still in doubt if the node may have undone it after it lost suil.
@@ -202,6 +266,8 @@ impl<'a> OperationEvents<'a> {
             (Some(_), None) => OperationStatus::Done,
             (Some(_), Some(_)) if end.outcome == "in doubt" => OperationStatus::InDoubt,
             (Some(_), Some(_)) => OperationStatus::Failed,
+            (None, _) if end.is_open() && self.started.contains(&(node, id)) => OperationStatus::Running,
+            (None, _) if end.is_open() => OperationStatus::Planned,
             (None, _) if may_have_begun && end.outcome == "in doubt" => OperationStatus::InDoubt,
             // Its event could not be written.
             (None, _) if usize::try_from(id).is_ok_and(|id| id <= end.operations) => OperationStatus::Done,
@@ -220,6 +286,7 @@ impl<'a> OperationEvents<'a> {
             problem: problem.map(str::to_owned),
             output: ended.map(|event| get_text(event, "output")).unwrap_or_default(),
             diff: operation.get("diff").cloned().unwrap_or_default(),
+            details: None,
             triggered_by: get_texts(operation, "triggered_by"),
             place: operation.get("place").and_then(PlainValue::as_str).map(str::to_owned),
         }
@@ -243,6 +310,10 @@ impl NodeReport {
             ("performed", PlainValue::from(self.end.operations)),
             ("planned", PlainValue::from(self.end.planned)),
             ("problems", self.end.problems.iter().map(PlainValue::from).collect()),
+            ("errors", PlainValue::from_serialize(&self.errors)),
+            ("health", PlainValue::from(self.end.health.map(NodeHealth::as_str))),
+            ("checks", self.checks.iter().map(|line| PlainValue::from(&line.text)).collect()),
+            ("seconds", PlainValue::from(self.seconds)),
             ("operations", PlainValue::from_serialize(&self.steps)),
         ])
     }
@@ -254,7 +325,7 @@ impl RunReport {
         self.nodes.retain(|node| is(&node.node));
     }
 
-    /// `{run: {…}, nodes: [{node, role, modules, outcome, performed, planned, problems, operations}]}`.
+    /// `{run: {…}, nodes: [{node, outcome, operations, …}]}`.
     pub fn to_plain_value(&self, run: &RunRecord) -> PlainValue {
         PlainValue::from_iter([
             ("run", self.head.to_plain_value(run)),

@@ -57,10 +57,12 @@ impl RunRecord {
     /// Reads the summary.
     pub fn summary(&self) -> Result<RunSummary, Problem> {
         let about = self.metadata()?;
+        // This is asked first. Otherwise a run that ends right now would look killed.
+        let is_running = !self.path.join("summary.yaml").exists() && self.is_running();
         let (figures, counts) = self.read_totals()?;
         let state = match (&figures, &about) {
             (Some(_), _) => HostRunState::Ended,
-            (None, _) if self.is_running() => HostRunState::Going,
+            (None, _) if is_running => HostRunState::Going,
             (None, None) if !self.path.join("plan.json").exists() => HostRunState::Configs,
             (None, _) => HostRunState::Unfinished,
         };
@@ -117,7 +119,19 @@ impl RunSummary {
             && (self.state == HostRunState::Unfinished || self.counts.iter().any(is_unfinished))
     }
 
-    /// `{id, state, started, mode, by, command, reason, selection, commit, suil, ended, seconds, exit, problems,
+    /// The run in one word: the worst result of a node, unless the run as a whole has fared worse.
+    pub fn judge(&self) -> &str {
+        match (self.state, self.exit) {
+            (HostRunState::Going, _) => "running",
+            (HostRunState::Unfinished | HostRunState::Configs, _) => self.state.as_str(),
+            (HostRunState::Ended, None | Some(0 | 2)) => self.counts.first().map_or("no nodes", |(word, _)| word),
+            (HostRunState::Ended, Some(3)) => "refused",
+            (HostRunState::Ended, Some(130)) => "stopped",
+            (HostRunState::Ended, Some(_)) => "failed",
+        }
+    }
+
+    /// `{id, state, result, started, mode, by, command, reason, selection, commit, suil, ended, seconds, exit, problems,
     /// counts}`.
     pub fn to_plain_value(&self, run: &RunRecord) -> PlainValue {
         let known = |key: &str| self.about.get(key).cloned().unwrap_or_default();
@@ -125,6 +139,7 @@ impl RunSummary {
         PlainValue::from_iter([
             ("id", PlainValue::from(&self.id)),
             ("state", PlainValue::from(self.state.as_str())),
+            ("result", PlainValue::from(self.judge())),
             ("started", PlainValue::from(clock::format_timestamp(run.started()))),
             ("mode", known("mode")),
             ("by", known("by")),

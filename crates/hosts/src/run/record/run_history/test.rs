@@ -75,6 +75,7 @@ fn what_a_record_writes_is_read_back_and_a_run_that_goes_on_is_told() {
         about: &about,
         configs: crate::run::RecordedConfigs { nodes: &nodes, values },
         plan: crate::plan::PlanDocument { plan, mask, more: &[] },
+        details: &Default::default(),
     };
     let record = record.write().expect("a record");
     let runs = RunHistory::open(room.path()).expect("runs");
@@ -147,9 +148,16 @@ fn record(room: &tempfile::TempDir, started: DateTime<Utc>) -> RunRecorder {
     let plan = &crate::plan::Plan::default();
     let (root, about, mask) = (room.path(), &RunMetadata::default(), &Mask::new());
     let configs = crate::run::RecordedConfigs { nodes: &[], values: &ValueTable::default() };
-    NewRunRecord { root, started, about, configs, plan: crate::plan::PlanDocument { plan, mask, more: &[] } }
-        .write()
-        .expect("a record")
+    NewRunRecord {
+        root,
+        started,
+        about,
+        configs,
+        plan: crate::plan::PlanDocument { plan, mask, more: &[] },
+        details: &Default::default(),
+    }
+    .write()
+    .expect("a record")
 }
 
 #[test]

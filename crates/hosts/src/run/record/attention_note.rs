@@ -1,0 +1,53 @@
+//! `facts/<node>/attention` has the hold and the unproven run of a node, as this clone last saw them. The node itself
+//! stores both, but `suil serve` connects to no node.
+//!
+//! No run depends on a note, so a read-only workspace or a damaged note is no error.
+
+use super::facts_folder::FactsFolder;
+use crate::plan::node_memory::NodeHold;
+use serde::{Deserialize, Serialize};
+use std::path::{Path, PathBuf};
+use suil_base::core::{Mask, file};
+
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(default)]
+pub struct AttentionNote {
+    pub hold: Option<NodeHold>,
+    /// The id of a run whose checks have not passed.
+    pub unproven_run: Option<String>,
+}
+
+fn find_path(root: &Path, node: &str) -> PathBuf {
+    root.join("facts").join(node).join("attention")
+}
+
+impl AttentionNote {
+    /// A node without a note gets an empty one. A hold that has expired is left out.
+    pub fn read(root: &Path, node: &str) -> AttentionNote {
+        let text = file::read_text(&find_path(root, node)).ok();
+        let note: AttentionNote = text.and_then(|text| serde_json::from_str(&text).ok()).unwrap_or_default();
+        AttentionNote { hold: note.hold.filter(NodeHold::is_in_force), ..note }
+    }
+
+    /// Changes the note of a node. An empty note has no file.
+    pub fn update(root: &Path, node: &str, mask: &Mask, change: impl FnOnce(&mut AttentionNote)) {
+        let stored = AttentionNote::read(root, node);
+        let mut note = stored.clone();
+        change(&mut note);
+        if let Some(hold) = &mut note.hold {
+            hold.reason = mask.apply(&hold.reason);
+        }
+        if note == stored {
+            return;
+        }
+
+        let path = find_path(root, node);
+        if note == AttentionNote::default() {
+            let _ = std::fs::remove_file(path);
+        } else if let Ok(text) = serde_json::to_string(&note)
+            && FactsFolder::new(root, node).create().is_ok()
+        {
+            let _ = file::write_unsynced(&path, text.as_bytes(), 0o600);
+        }
+    }
+}
