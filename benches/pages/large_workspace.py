@@ -16,7 +16,8 @@ MODULE = """
 def resources(config):
     text = "".join(["setting_%d = %d\\n" % (number, config.workers) for number in range(20)])
     files = [file("%s/%d.conf" % (config.folder, number), content = text) for number in range(5)]
-    return files + [command("migrate", run = "echo migrating; test %d -lt 9" % config.workers, unless = "false")]
+    migrate = "echo migrating; test %d -lt 9" % config.workers
+    return files + [command("migrate", run = migrate, triggered_by = ["file %s/4.conf" % config.folder])]
 """
 
 

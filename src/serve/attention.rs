@@ -10,6 +10,8 @@ const NAMED: usize = 10;
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum AttentionState {
     Failed,
+    /// The node did not answer, or its run stopped before its turn.
+    NotReached,
     Unproven,
     Drifted,
     /// The check for drift has no result.
@@ -23,11 +25,13 @@ pub enum AttentionState {
 }
 
 impl AttentionState {
-    pub const OF_NODES: [AttentionState; 5] = [Self::Failed, Self::Unproven, Self::Held, Self::Differs, Self::Running];
+    pub const OF_NODES: [AttentionState; 6] =
+        [Self::Failed, Self::NotReached, Self::Unproven, Self::Held, Self::Differs, Self::Running];
 
     pub fn as_str(self) -> &'static str {
         match self {
             AttentionState::Failed => "failed",
+            AttentionState::NotReached => "not reached",
             AttentionState::Unproven => "unproven",
             AttentionState::Drifted => "drifted",
             AttentionState::Unchecked => "unchecked",

@@ -68,7 +68,11 @@ impl NodeOverview {
         NodeOverview { row: row.clone(), facts: find_last_read(root, name), last, failure, attention }
     }
 
+    /// In counts and filters, a node that was not reached is among the failed ones, as it is for `--failed`.
     pub fn has_state(&self, state: AttentionState) -> bool {
+        if state == AttentionState::Failed {
+            return self.failure.is_some();
+        }
         self.attention.iter().any(|attention| attention.state == state)
     }
 
@@ -101,7 +105,9 @@ impl NodeInRun {
     fn explain_failure(&self, node: &str) -> Attention {
         let problem = self.end.problems.first().unwrap_or(&self.end.outcome);
         let problem = problem.strip_prefix(&format!("node `{node}`: ")).unwrap_or(problem);
-        self.explain(node, AttentionState::Failed, format!("{problem}{}", format_health(self.end.health, true)))
+
+        let state = if self.end.outcome == "not reached" { AttentionState::NotReached } else { AttentionState::Failed };
+        self.explain(node, state, format!("{problem}{}", format_health(self.end.health, true)))
     }
 
     fn explain_progress(&self, node: &str) -> Attention {

@@ -20,6 +20,8 @@ const TABS = {
   access: { label: "Access", view: accessView, needs: "github" },
 };
 
+const missingView = { title: "Not found", load: async () => ({ text: "", build: () => nothing("This page does not exist.") }) };
+
 // The view that is shown, with all that it remembers until the user leaves it.
 let current = null;
 
@@ -38,7 +40,11 @@ function chooseRepo(name) {
   for (const tab of topBar.querySelectorAll("a")) tab.href = place(tab.dataset.tab ?? "");
 }
 
+// The tabs depend on what the workspace has, which the overview tells.
+let hasTabs = false;
+
 function showTabs(overview) {
+  hasTabs = true;
   const has = { nodes: overview.hosts, stacks: hasStacks(overview), github: me.github };
   for (const tab of tabs.children) tab.hidden = Boolean(TABS[tab.dataset.tab].needs && !has[TABS[tab.dataset.tab].needs]);
   tabs.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
@@ -46,7 +52,7 @@ function showTabs(overview) {
 
 async function showView() {
   const { path: [tab = "", argument], asked } = readAddress();
-  const view = Object.hasOwn(TABS, tab) ? TABS[tab][argument ? "itemView" : "view"] : null;
+  const view = TABS[tab]?.[argument ? "itemView" : "view"] ?? missingView;
   chooseRepo(asked.get("repo") || repo || me.repos?.[0]);
 
   const isFirst = !current;
@@ -55,14 +61,13 @@ async function showView() {
 
   for (const one of tabs.children) one.ariaCurrent = one.dataset.tab === tab ? "page" : null;
   tabs.querySelector("[aria-current]")?.scrollIntoView({ block: "nearest", inline: "nearest" });
-  main.classList.toggle("edge", Boolean(view?.fillsWindow));
-  fill(main, view?.frame?.(), shown.notice, shown.body);
+  main.classList.toggle("edge", Boolean(view.fillsWindow));
+  fill(main, view.frame?.(), shown.notice, shown.body);
   main.scrollTop = 0;
   // The link that was followed may be gone now, and with it the focus.
   if (!isFirst && document.activeElement === document.body) main.focus();
 
-  document.title = (view?.title ?? argument ?? "Not found") + " · suil";
-  if (!view) return fill(shown.body, nothing("This page does not exist."));
+  document.title = (view.title ?? argument) + " · suil";
 
   const loading = setTimeout(() => shown.text === null && fill(shown.body, h("p.empty", "Loading…")), 250);
   await refresh();
@@ -76,7 +81,6 @@ async function showView() {
 // Loads the view again. Only the answer to the newest request is used.
 async function refresh() {
   const shown = current, request = ++shown.requests;
-  if (!shown.view) return;
   const isNewest = () => shown === current && request === shown.requests;
   const patience = setTimeout(() => { if (isNewest()) lostBanner.hidden = false; }, ANSWER_PATIENCE);
 
@@ -88,7 +92,10 @@ async function refresh() {
     if (isNewest()) showFailure(shown, error);
   }
   clearTimeout(patience);
-  if (isNewest()) shown.isLoading = false;
+  if (!isNewest()) return;
+  shown.isLoading = false;
+  // If this fails, the next update tries again.
+  if (!hasTabs) api("overview").then(({ value }) => showTabs(value), () => {});
 }
 
 async function showAnswer(shown, loaded) {
@@ -137,8 +144,6 @@ async function start() {
     repoChoice.hidden = me.repos.length < 2;
     if (me.login) logOut.action = "/auth/logout";
   }
-  // If this fails, the view says what is wrong.
-  if (readAddress().path.length) api("overview").then(({ value }) => showTabs(value), () => {});
 
   addEventListener("hashchange", showView);
   showView();

@@ -14,7 +14,7 @@ const nodeRows = (nodes) => table(["Node", "Role", "System", "Facts", "Last run"
 
 const nodesView = listView({
   title: "Nodes", path: () => "nodes", key: "nodes", buildRows: nodeRows, buildNotice: (answer) => problems(answer.problems), none: ["No node matches."],
-  filters: { q: searcher("Filter nodes"), state: selector("State", ["failed", "unproven", "on hold", "differs", "running"]) },
+  filters: { q: searcher("Filter nodes"), state: selector("State", ["failed", "not reached", "unproven", "on hold", "differs", "running"]) },
 });
 
 const nodeView = {

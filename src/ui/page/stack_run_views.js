@@ -79,7 +79,7 @@ function stackDrawer(stack, texts) {
 }
 
 const phaseSection = (phase) => h("section", h("h3", phase.phase, " ", muted(took(phase.started, phase.ended))),
-  phase.error ? h("pre.error", phase.error) : [h("p", briefResult(phase)), signedLines(phase.changes)],
+  phase.error ? h("pre.error", phase.error.trim()) : [h("p", briefResult(phase)), signedLines(phase.changes)],
   phase.unknown?.length ? h("p.warning", "Provisional, not known yet: ", phase.unknown.join(", ")) : null,
   phase.partial?.length ? h("p.warning", "Partial: ", phase.partial.join(", ")) : null,
   phase.digest ? h("p.muted", "plan file ", h("code", phase.digest.slice(0, 12))) : null);

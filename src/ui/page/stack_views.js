@@ -118,8 +118,8 @@ function stackPage(stack) {
 }
 
 const driftBox = (drift) => h("div.problem", { "data-colour": drift.state === "drifted" ? "bad" : "warn" },
-  h("b", drift.state === "drifted" ? "Drifted" : "The check for drift has no result"), ", first seen ", when(drift.since), " ", drift.error ? null : briefResult(drift),
-  drift.error ? h("pre.error", drift.error) : signedLines(drift.changes));
+  h("b", drift.state === "drifted" ? "Drifted" : "The check for drift has no result"), ", first seen ", when(drift.since),
+  drift.error ? h("pre.error", drift.error.trim()) : signedLines(drift.changes) ?? h("p", briefResult(drift)));
 
 function lastPhaseTile(stack, phase) {
   const last = stack.last[phase];

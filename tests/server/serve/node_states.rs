@@ -99,6 +99,19 @@ fn a_failed_node_leads_to_its_step_with_the_output_and_the_diff_and_no_secret() 
 }
 
 #[test]
+fn the_node_that_has_stopped_a_rollout_comes_before_those_that_it_has_stopped() {
+    let served = ServedFleet::start(3);
+    served.fleet.sandbox.write_node_file("fail", "");
+    served.set_data("workers: 3");
+    served.suil("apply --node n01 n02 --batch 1 --confirm", 1);
+    served.fleet.stop_node("n00");
+    served.suil("plan --node n00", 1);
+
+    wait_for_attention(&served, &["failed n01", "not reached n00", "not reached n02"]);
+    assert_eq!(served.wait_for_answer("/v1/nodes?state=failed", |_| true)["total"], 3);
+}
+
+#[test]
 fn a_record_without_details_has_the_digests_of_contents() {
     let served = ServedFleet::start(1);
     let id = served.find_latest_run();

@@ -93,6 +93,7 @@ fn an_undone_rollout_shows_the_failed_check_and_what_was_undone() {
         &format!("node-runs/{id}"),
         &["undone; recovered", "the health check shop fails", "not reached"],
     );
+    browser.until("return document.querySelector('.tabs [aria-current]').checkVisibility()");
     look_at(&browser, "nodes-undone");
     is_quiet(&browser, &served.server);
 }
