@@ -14,10 +14,14 @@ impl UnappliedChanges {
     /// Returns them for a run that did not complete the operation `end`. The operations `undone` are undone already.
     pub fn find(plan: &NodePlan, end: usize, undone: &[usize]) -> Option<UnappliedChanges> {
         let guarded = || plan.operations.iter().filter(|operation| operation.change.guards_access);
+        // This is asked after each guarded operation, and few of them read anything.
+        let may_read = |reader: &&Operation| reader.change.service.is_some() || !reader.triggered_by.is_empty();
+        let readers = Vec::from_iter(guarded().filter(|reader| reader.id >= end).filter(may_read));
+
         let mut changes = UnappliedChanges { operations: Vec::new(), resources: Vec::new() };
         let mut modules: Vec<&String> = Vec::new();
         for operation in guarded().filter(|operation| operation.id <= end && !undone.contains(&operation.id)) {
-            let reader = guarded().find(|reader| operation.id < end && reader.id >= end && applies(reader, operation));
+            let reader = readers.iter().find(|reader| operation.id < end && applies(reader, operation));
             if let Some(reader) = reader {
                 modules.push(&reader.module);
                 changes.resources.push(operation.resource());
