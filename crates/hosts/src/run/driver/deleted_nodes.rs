@@ -12,6 +12,12 @@ use suil_base::core::{Problem, Problems, shell};
 /// Brings the notes up to date with a plan, and returns the warning about the nodes that were deleted since the last plan.
 pub(super) fn warn_of_deleted_nodes(context: &HostRunContext, planned_run: &PlannedRun) -> Problems {
     let (workspace, root) = (&context.workspace, context.workspace.root());
+    let mut deleted = MachineNote::list(root, |node| !workspace.has_node(node));
+
+    // A colleague who has renamed a node has moved its history already, so the machine no longer knows the old name.
+    let is_new_here =
+        |summary: &&NodeSummary| summary.was_applied && MachineNote::read(root, &summary.entry.name).is_none();
+    let applied_by_others = Vec::from_iter(planned_run.summaries().filter(|_| !deleted.is_empty()).filter(is_new_here));
     NoteUpdates::new(context, planned_run).store_planned();
 
     let earlier_names = planned_run.plan.nodes.iter().flat_map(|plan| &plan.earlier_names);
@@ -21,8 +27,11 @@ pub(super) fn warn_of_deleted_nodes(context: &HostRunContext, planned_run: &Plan
         }
     }
 
-    let mut deleted = MachineNote::list(root, |node| !workspace.has_node(node));
-    deleted.retain(|(node, note)| !is_in_other_commits(context, node, note));
+    deleted.retain(|(node, note)| MachineNote::read(root, node).is_some() && !is_in_other_commits(context, node, note));
+    let is_renamed = |(node, note): &mut (String, MachineNote)| {
+        applied_by_others.iter().any(|summary| may_be_renamed(node, note, &summary.entry))
+    };
+    deleted.extract_if(.., is_renamed).for_each(|(node, _)| MachineNote::remove(root, &node));
     if deleted.is_empty() {
         return Problems::new();
     }
