@@ -42,7 +42,7 @@ def apply_sample(suil: Path, root: Path, workers: int) -> Path:
     if os.getuid() == 0:
         user = "nobody"
         subprocess.run(["chown", "-R", user, root], check=True)
-    command = [suil, "apply", "--node", SAMPLE, "--confirm"]
+    command = [str(suil), "apply", "--node", SAMPLE, "--confirm"]
     result = subprocess.run(command, cwd=root, env=environment, user=user, capture_output=True, text=True, check=False)
     if result.returncode != (workers == 9):
         raise RuntimeError(result.stderr)

@@ -12,6 +12,8 @@ pub enum AttentionState {
     Failed,
     /// The node did not answer, or its run stopped before its turn.
     NotReached,
+    /// `suil status` has found that the node does not work.
+    Failing,
     Unproven,
     Drifted,
     /// The check for drift has no result.
@@ -21,17 +23,28 @@ pub enum AttentionState {
     Locked,
     /// The last plan of a node was not applied.
     Differs,
+    Undone,
     Running,
 }
 
 impl AttentionState {
-    pub const OF_NODES: [AttentionState; 6] =
-        [Self::Failed, Self::NotReached, Self::Unproven, Self::Held, Self::Differs, Self::Running];
+    pub const OF_NODES: [AttentionState; 8] = [
+        Self::Failed,
+        Self::NotReached,
+        Self::Failing,
+        Self::Unproven,
+        Self::Held,
+        Self::Differs,
+        Self::Undone,
+        Self::Running,
+    ];
 
     pub fn as_str(self) -> &'static str {
         match self {
             AttentionState::Failed => "failed",
             AttentionState::NotReached => "not reached",
+            AttentionState::Failing => "failing",
+            AttentionState::Undone => "undone",
             AttentionState::Unproven => "unproven",
             AttentionState::Drifted => "drifted",
             AttentionState::Unchecked => "unchecked",
@@ -46,7 +59,7 @@ impl AttentionState {
 
 #[derive(Clone, Debug)]
 pub struct Attention {
-    /// The name of the node, or the key of the stack.
+    /// The name of the node, the key of the stack, or the id of the run.
     pub name: String,
     pub state: AttentionState,
     /// One line.
@@ -75,10 +88,10 @@ impl Attention {
     }
 }
 
-/// Returns `[{kind, state, count, first}]` for the nodes and the stacks, the worst state first.
-pub fn group_by_state(nodes: &[&Attention], stacks: &[&Attention]) -> PlainValue {
+/// Returns `[{kind, state, count, first}]` with the worst state first.
+pub fn group_by_state(nodes: &[&Attention], runs: &[&Attention], stacks: &[&Attention]) -> PlainValue {
     let mut groups = std::collections::BTreeMap::<_, Vec<&Attention>>::new();
-    for (kind, items) in [("node", nodes), ("stack", stacks)] {
+    for (kind, items) in [("node", nodes), ("run", runs), ("stack", stacks)] {
         items.iter().for_each(|item| groups.entry((item.state, kind)).or_default().push(item));
     }
 

@@ -9,17 +9,21 @@ use suil_base::core::clock;
 const FRESH: Duration = Duration::from_secs(3);
 /// A value is used for this multiple of the time that it took, so that an open page does not keep a processor busy.
 const REST: u32 = 5;
-/// How long a request waits for a new value.
-const PATIENCE: Duration = Duration::from_millis(200);
-/// A value that has been due for this long is not shown any more.
-const EXPIRED: Duration = Duration::from_secs(60);
+/// How long a request waits for the value of new inputs.
+const PATIENCE: Duration = Duration::from_millis(400);
 
 pub struct BackgroundValue<T>(Arc<(Mutex<ValueState<T>>, Condvar)>);
 
 struct ValueState<T> {
-    /// The last value, and when the next one is due.
-    last: Option<(Arc<T>, Instant)>,
+    last: Option<ComputedValue<T>>,
     is_computing: bool,
+}
+
+struct ComputedValue<T> {
+    value: Arc<T>,
+    inputs: u64,
+    /// When the next one is due, although the inputs seem to be the same.
+    due: Instant,
 }
 
 impl<T> Default for BackgroundValue<T> {
@@ -29,25 +33,36 @@ impl<T> Default for BackgroundValue<T> {
 }
 
 impl<T: Send + Sync + 'static> BackgroundValue<T> {
-    /// Returns `None` while there is no recent value yet.
-    pub fn get(&self, compute: impl FnOnce() -> T + Send + 'static) -> Option<Arc<T>> {
-        let (state, finished) = &*self.0;
-        let mut state = state.lock();
+    /// `inputs` is a hash of what the value mostly depends on. The value of other inputs is never returned: the request waits for
+    /// the new one, and gets `None` if that takes too long.
+    pub fn get(&self, inputs: u64, compute: impl FnOnce() -> T + Send + 'static) -> Option<Arc<T>> {
+        let ((state, finished), deadline) = (&*self.0, clock::instant() + PATIENCE);
+        let (mut state, mut compute) = (state.lock(), Some(compute));
 
-        let is_due = state.last.as_ref().is_none_or(|(_, due)| *due <= clock::instant());
-        if is_due && !state.is_computing {
-            state.is_computing = true;
-            let shared = self.0.clone();
-            tokio::task::spawn_blocking(move || {
-                let begun = clock::instant();
-                let value = Arc::new(compute());
+        loop {
+            let current = state.last.as_ref().filter(|last| last.inputs == inputs);
+            let is_due = current.is_none_or(|last| last.due <= clock::instant());
+            let value = current.map(|last| last.value.clone());
 
-                let due = clock::instant() + FRESH.max(begun.elapsed() * REST);
-                *shared.0.lock() = ValueState { last: Some((value, due)), is_computing: false };
-                shared.1.notify_all();
-            });
-            finished.wait_for(&mut state, PATIENCE);
+            if let Some(compute) = compute.take_if(|_| is_due && !state.is_computing) {
+                state.is_computing = true;
+                self.start(inputs, compute);
+            }
+            if value.is_some() || !state.is_computing || finished.wait_until(&mut state, deadline).timed_out() {
+                return value;
+            }
         }
-        state.last.as_ref().filter(|(_, due)| due.elapsed() < EXPIRED).map(|(value, _)| value.clone())
+    }
+
+    fn start(&self, inputs: u64, compute: impl FnOnce() -> T + Send + 'static) {
+        let shared = self.0.clone();
+        tokio::task::spawn_blocking(move || {
+            let begun = clock::instant();
+            let value = Arc::new(compute());
+
+            let due = clock::instant() + FRESH.max(begun.elapsed() * REST);
+            *shared.0.lock() = ValueState { last: Some(ComputedValue { value, inputs, due }), is_computing: false };
+            shared.1.notify_all();
+        });
     }
 }

@@ -7,6 +7,7 @@ use crate::project::stacks::host_workspace::HostWorkspace;
 use crate::project::stacks::{layer_options, stack_settings::read_stack_environment, stack_tree};
 use parking_lot::Mutex;
 use std::collections::{BTreeMap, BTreeSet, HashMap, VecDeque};
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -169,12 +170,17 @@ impl StackGraphCache {
         Ok(graph)
     }
 
-    /// The stacks that are not as the tree says. In a large tree, the list may be some seconds old.
+    /// The stacks that are not as the tree says. `None` while a large tree is still being compared.
     pub fn list_left_behind(
         &self,
         known: Arc<IndexedGraph>,
         store: Arc<dyn Store>,
-    ) -> Result<Vec<LeftBehindStack>, Problems> {
+    ) -> Result<Option<Vec<LeftBehindStack>>, Problems> {
+        let mut inputs = DefaultHasher::new();
+        (&known.graph.tree_hash, &known.graph.sha).hash(&mut inputs);
+        store.last_applies(&known.graph.repo)?.values().for_each(|last| (last.at, last.end.word()).hash(&mut inputs));
+        store.locks()?.iter().for_each(|lock| lock.run.hash(&mut inputs));
+
         let (root, context) = (self.root.clone(), self.context.clone());
         let compare = move || {
             let root = root.canonicalize().map_err(|error| Problem::io("find", &root, &error))?;
@@ -185,7 +191,7 @@ impl StackGraphCache {
             left.extend(list_undestroyed_stacks(&environment, &*store)?);
             Ok(left)
         };
-        self.left_behind.get(compare).map_or_else(|| Ok(Vec::new()), Arc::unwrap_or_clone)
+        self.left_behind.get(inputs.finish(), compare).map(Arc::unwrap_or_clone).transpose()
     }
 
     /// The graph of a revision: a commit, a branch or a tag. The graph contains no nodes. `repo` is the name of the

@@ -9,6 +9,7 @@ use crate::project::CliContext;
 use crate::project::workspace::loaded_workspace::LoadedWorkspace;
 use crate::ui::output::problem_to_plain_value;
 use parking_lot::Mutex;
+use std::hash::{DefaultHasher, Hash, Hasher};
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::Duration;
@@ -29,6 +30,8 @@ pub struct HostSnapshot {
     pub has_all_nodes: bool,
     /// Why the list cannot be read.
     pub problems: Problems,
+    /// Changes with each edit of the data and of the modules.
+    data_hash: u64,
     /// The newest first.
     pub runs: Vec<Arc<CachedHostRun>>,
 }
@@ -65,7 +68,7 @@ impl HostCache {
         self.context.load_workspace_without_keys()
     }
 
-    /// The errors that `suil validate` finds. In a large workspace, they may be some seconds old.
+    /// The errors that `suil validate` finds. Null while a large workspace is still being checked.
     pub fn list_mistakes(&self, snapshot: &HostSnapshot) -> PlainValue {
         if !snapshot.problems.is_empty() {
             return describe_mistakes(&snapshot.problems, &Mask::new());
@@ -76,10 +79,11 @@ impl HostCache {
             Ok(loaded) => describe_mistakes(&check_workspace(&context, &loaded).0, &loaded.mask),
             Err(problems) => describe_mistakes(&problems, &Mask::new()),
         };
-        self.mistakes.get(validate).map_or_else(|| Vec::new().into(), Arc::unwrap_or_clone)
+        self.mistakes.get(snapshot.data_hash, validate).map(Arc::unwrap_or_clone).into()
     }
 
     fn read_snapshot(&self) -> Result<HostSnapshot, Problems> {
+        let data_hash = hash_data(&self.root);
         let runs = self.runs.read_runs(&self.root)?;
         let (valid_rows, problems) = match Workspace::open(&self.root) {
             Ok(workspace) => workspace.valid_nodes(),
@@ -93,8 +97,21 @@ impl HostCache {
         let rows = last_good.as_ref().unwrap_or(&valid_rows);
 
         let nodes = parallel_map_in_chunks(rows, |row| NodeOverview::read(&self.root, row, &runs));
-        Ok(HostSnapshot { nodes, has_all_nodes: last_good.is_some(), problems, runs })
+        Ok(HostSnapshot { nodes, has_all_nodes: last_good.is_some(), problems, data_hash, runs })
     }
+}
+
+/// Hashes the names, sizes and times of the files that people edit.
+fn hash_data(root: &Path) -> u64 {
+    let mut walk = ignore::WalkBuilder::new(root.join("data"));
+    walk.add(root.join("modules")).add(root.join("lib")).standard_filters(false).hidden(true);
+
+    let mut hasher = DefaultHasher::new();
+    for entry in walk.build().flatten() {
+        let stamp = entry.metadata().ok().map(|file| (file.len(), file.modified().ok()));
+        (entry.path(), stamp).hash(&mut hasher);
+    }
+    hasher.finish()
 }
 
 fn describe_mistakes(problems: &[Problem], mask: &Mask) -> PlainValue {

@@ -15,7 +15,7 @@ const RUNS: usize = 1000;
 pub struct CachedHostRun {
     pub run: RunRecord,
     pub head: Result<RunSummary, Problem>,
-    /// True for an apply that has begun its work. A plan or a `suil run` repairs no failed apply.
+    /// True for an apply that has begun its work.
     pub is_apply: bool,
     /// The runs that this undo has taken back, each with a node.
     pub undone_runs: Vec<(String, String)>,
@@ -37,6 +37,13 @@ impl CachedHostRun {
 
     pub fn has_mode(&self, mode: RunMode) -> bool {
         self.head.as_ref().is_ok_and(|head| head.mode == mode.as_str())
+    }
+
+    /// True for a plan of all modules of its nodes.
+    pub fn is_whole_plan(&self) -> bool {
+        let has_all_modules =
+            |head: &RunSummary| head.about.get("selection").is_some_and(|all| all.get_list("modules").is_empty());
+        self.has_mode(RunMode::DryRun) && self.head.as_ref().is_ok_and(has_all_modules)
     }
 
     /// On a file system without locks, a run that is at work looks unfinished, but its events grow.

@@ -214,7 +214,10 @@ async fn run_server(
     crate::project::stop_signals::listen_for_stop_signals(cancellation, || ());
     // The first reading of many records takes a while, so it does not wait for the first request.
     let early = server.clone();
-    tokio::task::spawn_blocking(move || early.hosts.as_ref().map(host_cache::HostCache::snapshot));
+    tokio::task::spawn_blocking(move || {
+        let hosts = early.hosts.as_ref()?;
+        Some(hosts.list_mistakes(&*hosts.snapshot().ok()?))
+    });
 
     let router = router::build_router(server);
     let (wished, demanded) = (cancellation.clone(), cancellation.clone());

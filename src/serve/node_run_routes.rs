@@ -10,7 +10,7 @@ use crate::ui::host_runs::run_words::{
 };
 use crate::ui::{Paint, node_names::fold_names, terminal_text::format_duration};
 use parking_lot::Mutex;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{OrderBy, PlainValue, Problem, clock};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
@@ -117,6 +117,7 @@ pub fn list_run_groups(
     let shown = page.paginate(numbered, |(number, _)| format!("{number:06}"), |(_, nodes)| describe_group(nodes));
     let mut answer = shown.into_api_result("groups")?;
     answer.0.set("run", report.head.to_plain_value(run));
+    answer.0.set("errors", PlainValue::from_serialize(&report.errors));
     answer.0.set("took", report.head.seconds.map(format_duration));
     answer.0.set("nodes", report.nodes.len());
     answer.0.set("undone_by", list_undos(&snapshot, &id, nodes));
@@ -129,15 +130,24 @@ fn rank_node(node: &NodeReport) -> usize {
     order.iter().position(|word| *word == node.end.outcome).unwrap_or(order.len())
 }
 
-/// The later undos of the run, each with those of `nodes` on which it has taken the run back.
+/// The later undos of the run, each with those of `nodes` on which it has taken the run back. An undo of another clone has no id.
 fn list_undos(snapshot: &HostSnapshot, id: &str, nodes: &[NodeReport]) -> PlainValue {
-    let names = BTreeSet::from_iter(nodes.iter().map(|node| node.node.as_str()));
-    let describe = |undo: &Arc<CachedHostRun>| {
-        let undone = undo.undone_runs.iter().filter(|(run, node)| run == id && names.contains(node.as_str()));
-        let folded = fold_names(undone.map(|(_, node)| node.as_str())).join(", ");
-        (!folded.is_empty()).then(|| PlainValue::from_texts([("run", undo.run.id.as_str()), ("names", &folded)]))
+    let own = snapshot
+        .runs
+        .iter()
+        .flat_map(|undo| undo.undone_runs.iter().map(|(run, node)| (Some(&*undo.run.id), run, node)));
+    let noted = snapshot.nodes.iter().filter_map(|node| Some((None, node.undone_run.as_ref()?, &node.row.name)));
+
+    let mut remaining = BTreeSet::from_iter(nodes.iter().map(|node| node.node.as_str()));
+    let mut by_undo: BTreeMap<Option<&str>, Vec<&str>> = BTreeMap::new();
+    for (undo, _, node) in own.chain(noted).filter(|(_, run, node)| *run == id && remaining.remove(node.as_str())) {
+        by_undo.entry(undo).or_default().push(node);
+    }
+
+    let describe = |(undo, nodes): (Option<&str>, Vec<&str>)| {
+        PlainValue::from_iter([("run", PlainValue::from(undo)), ("names", fold_names(nodes).join(", ").into())])
     };
-    snapshot.runs.iter().filter_map(describe).collect()
+    by_undo.into_iter().map(describe).collect()
 }
 
 /// The operations and problems are those of the first node.

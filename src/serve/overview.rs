@@ -7,15 +7,15 @@ use super::node_run_routes::host_run_to_plain_value;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
 use super::stack_attention::{explain_drift, explain_left_behind, explain_lock, list_failed_stacks};
-use super::stack_words::drift_to_plain_value;
+use super::stack_words::LastDriftCheck;
 use crate::ui::output::problem_to_plain_value;
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use suil_base::core::{Mask, PlainValue, Problems};
 use suil_github::http::api_response::{ApiError, ApiResponse, ApiResult};
 use suil_github::server::authentication::VisibleRepos;
 use suil_terraform::stacks::{LeftBehindStack, list_unfinished_stacks};
-use suil_terraform::store::{DriftRow, DriftState, ProcessLiveness, StackRunFilter, Store, StoreLock};
+use suil_terraform::store::{DriftState, ProcessLiveness, StackRunFilter, Store, StoreLock};
 
 /// The number of rows of each kind on the first page.
 const FEW: usize = 10;
@@ -24,13 +24,16 @@ pub fn get_overview(server: &Arc<ServerState>, visible: VisibleRepos) -> ApiResu
     let (infra, stacks) = summarize_stacks(server, &visible)?;
     let snapshot = server.hosts.as_ref().map(HostCache::snapshot).transpose()?;
     let hosts = server.hosts.as_ref().zip(snapshot.as_ref()).map(|(hosts, snapshot)| summarize_nodes(hosts, snapshot));
-    let nodes = snapshot.iter().flat_map(|snapshot| &snapshot.nodes).flat_map(|node| &node.attention);
+
+    let nodes = || snapshot.iter().flat_map(|snapshot| &snapshot.nodes);
+    let runs = BTreeMap::from_iter(nodes().filter_map(|node| node.troubled_run.as_ref()).map(|run| (&run.name, run)));
+    let (nodes, runs) = (Vec::from_iter(nodes().flat_map(|node| &node.attention)), Vec::from_iter(runs.into_values()));
 
     Ok(ApiResponse(PlainValue::from_iter([
         ("name", PlainValue::from(server.name())),
         ("suil", PlainValue::from(env!("CARGO_PKG_VERSION"))),
         ("token", PlainValue::from(server.token.is_some())),
-        ("attention", group_by_state(&Vec::from_iter(nodes), &Vec::from_iter(&stacks))),
+        ("attention", group_by_state(&nodes, &runs, &Vec::from_iter(&stacks))),
         ("infra", infra),
         ("hosts", PlainValue::from(hosts)),
     ])))
@@ -53,28 +56,34 @@ fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<(Pla
         };
         locks = store.locks()?;
         locks.retain(|lock| repos.as_ref().is_none_or(|repos| repos.contains(&lock.repo.to_lowercase())));
-        drift = match server.github() {
+        let rows = match server.github() {
             Some(_) => server.drift(&**store, visible)?,
             None => store.drift(&repo)?,
         };
+        drift = LastDriftCheck::judge_all(&**store, rows)?;
         attention = list_failed_stacks(&**store, repos.clone())?;
 
         let newest = store.runs(&StackRunFilter { repos, limit: Some(FEW as u32), ..StackRunFilter::default() })?;
         runs = runs_to_plain_value(&**store, &newest)?;
     }
 
-    let failed = BTreeSet::from_iter(attention.iter().map(|stack| stack.name.clone()));
+    // A failure or a lock comes first: it says more, and it has to be settled before another apply.
+    let locked = locks.iter().map(|lock| lock.stack.clone());
+    let named = BTreeSet::from_iter(attention.iter().map(|stack| stack.name.clone()).chain(locked));
     let mut summary = summarize_graph(graph.as_deref());
     summary.set("failed", attention.len());
+    summary.set("checking", false);
     if let Some((graph, store)) = graph.as_ref().zip(store.as_ref()).filter(|_| problems.is_empty()) {
         match list_left_behind(server, graph, store) {
-            Ok(left) => {
-                attention.extend(left.iter().filter(|stack| !failed.contains(&stack.key)).map(explain_left_behind))
+            Ok(None) => summary.set("checking", true),
+            Ok(Some(left)) => {
+                attention.extend(left.iter().filter(|stack| !named.contains(&stack.key)).map(explain_left_behind))
             }
             Err(found) => problems = found,
         }
     }
-    attention.extend(drift.iter().filter_map(explain_drift).chain(locks.iter().map(explain_lock)));
+    attention.extend(drift.iter().filter(|check| !check.is_outdated).filter_map(|check| explain_drift(&check.row)));
+    attention.extend(locks.iter().map(explain_lock));
 
     summary
         .set("problems", problems.iter().map(|one| problem_to_plain_value(one, &Mask::new())).collect::<PlainValue>());
@@ -89,10 +98,10 @@ fn list_left_behind(
     server: &ServerState,
     graph: &Arc<IndexedGraph>,
     store: &Arc<dyn Store>,
-) -> Result<Vec<LeftBehindStack>, Problems> {
+) -> Result<Option<Vec<LeftBehindStack>>, Problems> {
     match &server.tree {
         GraphSource::Tree(tree) => tree.list_left_behind(graph.clone(), store.clone()),
-        GraphSource::Github(_) => Ok(list_unfinished_stacks(&graph.graph, &**store)?),
+        GraphSource::Github(_) => Ok(Some(list_unfinished_stacks(&graph.graph, &**store)?)),
     }
 }
 
@@ -121,14 +130,15 @@ fn summarize_locks(locks: &[StoreLock]) -> PlainValue {
     ])
 }
 
-fn summarize_drift(drift: &[DriftRow]) -> PlainValue {
-    let drifted = || drift.iter().filter(|one| one.state == DriftState::Drifted);
-    let unchecked = drift.iter().filter(|one| !matches!(one.state, DriftState::Clean | DriftState::Drifted));
+fn summarize_drift(drift: &[LastDriftCheck]) -> PlainValue {
+    let current = || drift.iter().filter(|check| !check.is_outdated);
+    let drifted = || current().filter(|check| check.row.state == DriftState::Drifted);
+    let unchecked = current().filter(|check| !matches!(check.row.state, DriftState::Clean | DriftState::Drifted));
     PlainValue::from_iter([
         ("looked_at", PlainValue::from(drift.len())),
         ("count", PlainValue::from(drifted().count())),
         ("failed", PlainValue::from(unchecked.count())),
-        ("first", drifted().take(FEW).map(drift_to_plain_value).collect()),
+        ("first", drifted().take(FEW).map(LastDriftCheck::to_plain_value).collect()),
     ])
 }
 

@@ -2,7 +2,7 @@
 
 use super::server_state::ServerState;
 use super::stack_routes;
-use super::stack_words::{find_next_command, outcome_to_plain_value};
+use super::stack_words::{find_next_command, judge_run, outcome_to_plain_value};
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
@@ -15,7 +15,8 @@ use suil_github::pull::pull_view::LoadedRun;
 use suil_github::server::authentication::VisibleRepos;
 use suil_github::server::runner_api::{self, RunnerCall};
 use suil_terraform::store::{
-    AuditEntry, StackCheck, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState, Store,
+    AuditAction, AuditEntry, StackCheck, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow,
+    StackRunState, Store,
 };
 
 /// The largest number of audit entries that are read to find a cursor.
@@ -61,7 +62,12 @@ fn read_run_page(
 pub fn runs_to_plain_value(store: &dyn Store, runs: &[StackRunRow]) -> Result<Vec<PlainValue>, ApiError> {
     let ids: Vec<String> = runs.iter().map(|run| run.id.clone()).collect();
     let counts = store.counts(&ids)?;
-    Ok(runs.iter().map(|run| run.to_plain_value(counts.get(&run.id).unwrap_or(&Vec::new()))).collect())
+    let describe = |run: &StackRunRow| {
+        let mut row = run.to_plain_value(counts.get(&run.id).unwrap_or(&Vec::new()));
+        row.set("result", judge_run(run));
+        row
+    };
+    Ok(runs.iter().map(describe).collect())
 }
 
 pub fn list_runs(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
@@ -140,7 +146,12 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
     let mut whole = run.to_plain_value(counts.get(id).map_or(&Vec::new(), |counts| counts));
     let counts = whole.get("stacks").cloned().unwrap_or_default();
     whole.set("counts", counts);
+    whole.set("result", judge_run(&run));
     whole.set("next_command", next_command);
+
+    let resumed =
+        store.audit(None, Some(id), DEEPEST as u32)?.into_iter().filter(|entry| entry.action == AuditAction::Resume);
+    whole.set("resumed", resumed.map(|entry| PlainValue::from_serialize(&entry)).collect::<PlainValue>());
     whole.set("stacks", stacks);
     Ok(whole)
 }

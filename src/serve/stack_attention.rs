@@ -1,11 +1,13 @@
 //! Finds the stacks that need attention.
 
 use super::attention::{Attention, AttentionState};
-use super::stack_words::{REASON_WIDTH, summarize_error};
-use crate::ui::{stack_runs::format_plan_counts, terminal_text::cut_line};
+use crate::ui::{
+    stack_runs::{REASON_WIDTH, format_plan_counts, summarize_error},
+    terminal_text::cut_line,
+};
 use std::collections::BTreeMap;
+use suil_base::core::Problem;
 use suil_base::core::plural::format_count;
-use suil_base::core::{Problem, shell};
 use suil_terraform::stacks::LeftBehindStack;
 use suil_terraform::store::{
     DriftRow, DriftState, ProcessLiveness, StackRunFilter, StackRunMode, StackRunState, Store, StoreLock,
@@ -65,7 +67,7 @@ pub fn explain_lock(lock: &StoreLock) -> Attention {
     Attention {
         run: Some(lock.run.clone()),
         since: Some(lock.taken),
-        command: is_left_over.then(|| format!("suil infra unlock {} --reason TEXT", shell::quote(&lock.stack))),
+        command: is_left_over.then(|| format!("suil infra resume {}", lock.run)),
         ..Attention::new(&lock.stack, AttentionState::Locked, reason)
     }
 }

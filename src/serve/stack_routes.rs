@@ -3,7 +3,7 @@
 use super::graph_cache::IndexedGraph;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use super::stack_words::{drift_to_plain_value, outcome_to_plain_value};
+use super::stack_words::{LastDriftCheck, drift_to_plain_value, outcome_to_plain_value};
 use axum::response::{IntoResponse, Response};
 use serde::Serialize;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
@@ -14,7 +14,7 @@ use suil_github::http::pagination::{PageRequest, PathParams, QueryParams, check_
 use suil_github::server::authentication::VisibleRepos;
 use suil_github::server::served_graphs;
 use suil_terraform::graph::{Graph, Stack, VertexKind};
-use suil_terraform::store::{DriftRow, KnownStack, StackOutcome, StackPhase, StackRunFilter, StoreLock};
+use suil_terraform::store::{KnownStack, LastApplies, StackOutcome, StackPhase, StackRunFilter, StoreLock};
 
 /// Used in place of the name of the served repository, and of the owner of one without an owner.
 const THIS: &str = "-";
@@ -121,7 +121,7 @@ pub fn get_graph(
         }
     };
     let (locks, drift) = match &store {
-        Some(store) => (server.locks(&**store, &repo)?, store.drift(&repo)?),
+        Some(store) => (server.locks(&**store, &repo)?, LastDriftCheck::judge_all(&**store, store.drift(&repo)?)?),
         None => (Vec::new(), Vec::new()),
     };
     let drawn = GraphResponse {
@@ -129,26 +129,30 @@ pub fn get_graph(
         waves: &indexed_graph.waves,
         cycles: &indexed_graph.cycles,
         locks: PlainValue::from_serialize(&locks),
-        drift: drift.iter().map(drift_to_plain_value).collect(),
+        drift: drift.iter().map(LastDriftCheck::to_plain_value).collect(),
         run,
     };
     Ok(SerializedResponse(&drawn).into_response())
 }
 
 /// The rows of the store for the stacks of the tree, by key.
+#[derive(Default)]
 struct StackStoreRows {
     seen: HashMap<String, KnownStack>,
     locks: HashMap<String, StoreLock>,
-    drift: HashMap<String, DriftRow>,
+    drift: HashMap<String, LastDriftCheck>,
+    applies: LastApplies,
 }
 
 impl StackStoreRows {
     fn read(server: &ServerState, repo: &str) -> Result<StackStoreRows, ApiError> {
-        let mut beside = StackStoreRows { seen: HashMap::new(), locks: HashMap::new(), drift: HashMap::new() };
+        let mut beside = StackStoreRows::default();
         if let Some(store) = server.store()? {
             beside.seen = store.known_stacks(repo)?.into_iter().map(|one| (one.key.clone(), one)).collect();
             beside.locks = server.locks(&*store, repo)?.into_iter().map(|one| (one.stack.clone(), one)).collect();
-            beside.drift = store.drift(repo)?.into_iter().map(|one| (one.stack.clone(), one)).collect();
+            let checks = LastDriftCheck::judge_all(&*store, store.drift(repo)?)?;
+            beside.drift = checks.into_iter().map(|check| (check.row.stack.clone(), check)).collect();
+            beside.applies = store.last_applies(repo)?;
         }
         Ok(beside)
     }
@@ -160,7 +164,8 @@ impl StackStoreRows {
         row.set("id", self.seen.get(key).map(|seen| PlainValue::from(&seen.id)));
         row.set("seen", self.seen.get(key).map(PlainValue::from_serialize));
         row.set("lock", self.locks.get(key).map(PlainValue::from_serialize));
-        row.set("drift", self.drift.get(key).map(drift_to_plain_value));
+        row.set("drift", self.drift.get(key).map(LastDriftCheck::to_plain_value));
+        row.set("last_apply", self.applies.get(key).map(|last| last.end.word()));
         row
     }
 }
@@ -310,14 +315,17 @@ pub fn list_locks(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, Qu
 pub fn list_drift(server: &Arc<ServerState>, (visible, asked): (VisibleRepos, QueryParams)) -> ApiResult {
     let page = PageRequest::from_query(&asked, &["state"])?;
     let state = asked.get_non_empty("state");
-    let drift = server.store()?.map(|store| server.drift(&*store, &visible)).transpose()?.unwrap_or_default();
-    let mut found: Vec<DriftRow> =
-        drift.into_iter().filter(|one| state.is_none_or(|state| one.state.word() == state)).collect();
+    let mut found = match server.store()? {
+        Some(store) => LastDriftCheck::judge_all(&*store, server.drift(&*store, &visible)?)?,
+        None => Vec::new(),
+    };
+    found.retain(|check| state.is_none_or(|state| check.row.state.word() == state));
+
     // Several repositories may have the same key.
-    let name = |one: &DriftRow| match server.github() {
+    let name = |LastDriftCheck { row: one, .. }: &LastDriftCheck| match server.github() {
         Some(_) => format!("{}//{}", one.repo, one.stack),
         None => one.stack.clone(),
     };
     found.order_by_key(name);
-    page.paginate(found, name, drift_to_plain_value).into_api_result("drift")
+    page.paginate(found, name, LastDriftCheck::to_plain_value).into_api_result("drift")
 }

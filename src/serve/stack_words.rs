@@ -1,24 +1,44 @@
 //! The rows of the store with the words that the terminal has for them, so that the pages need no rules of their own.
 
-use crate::ui::stack_runs::format_plan_counts;
-use crate::ui::terminal_text::cut_line;
-use suil_base::core::{PlainValue, shell};
+use crate::ui::stack_runs::{format_plan_counts, summarize_error};
+use std::collections::{HashMap, hash_map::Entry};
+use suil_base::core::{PlainValue, Problem, shell};
 use suil_terraform::store::{
-    ChangeCounts, ChangedAddresses, DriftRow, ProcessLiveness, StackOutcome, StackRunMode, StackRunRow, StackRunState,
-    StackState, StackStatusRow,
+    ApplyEnd, ChangeCounts, ChangedAddresses, DriftRow, LastApplies, ProcessLiveness, StackOutcome, StackRunMode,
+    StackRunRow, StackRunState, StackState, StackStatusRow, Store,
 };
-
-/// The width of a reason in a list.
-pub const REASON_WIDTH: usize = 200;
-
-/// Terraform's first error, or else the first line.
-pub fn summarize_error(error: &str) -> String {
-    let first = error.split_once("Error: ").map_or(error, |(_, rest)| rest);
-    cut_line(first.trim().lines().next().unwrap_or_default(), REASON_WIDTH)
-}
 
 pub fn outcome_to_plain_value(outcome: &StackOutcome) -> PlainValue {
     add_words(PlainValue::from_serialize(outcome), &outcome.summary, &outcome.addresses, outcome.error.as_deref())
+}
+
+/// The last check of a stack for drift.
+#[derive(Clone)]
+pub struct LastDriftCheck {
+    pub row: DriftRow,
+    /// True if the stack has been applied or destroyed since, so that what the check has found is no longer true.
+    pub is_outdated: bool,
+}
+
+impl LastDriftCheck {
+    pub fn judge_all(store: &dyn Store, rows: Vec<DriftRow>) -> Result<Vec<LastDriftCheck>, Problem> {
+        let mut by_repo: HashMap<String, LastApplies> = HashMap::new();
+        let judge = |row: DriftRow| {
+            let applies = match by_repo.entry(row.repo.clone()) {
+                Entry::Occupied(known) => known.into_mut(),
+                Entry::Vacant(new) => new.insert(store.last_applies(&row.repo)?),
+            };
+            let later_end = applies.get(&row.stack).filter(|last| last.at > row.at).map(|last| last.end);
+            Ok(LastDriftCheck { is_outdated: matches!(later_end, Some(ApplyEnd::Complete | ApplyEnd::Destroyed)), row })
+        };
+        rows.into_iter().map(judge).collect()
+    }
+
+    pub fn to_plain_value(&self) -> PlainValue {
+        let mut value = drift_to_plain_value(&self.row);
+        value.set("outdated", self.is_outdated);
+        value
+    }
 }
 
 pub fn drift_to_plain_value(drift: &DriftRow) -> PlainValue {
@@ -36,10 +56,19 @@ fn add_words(
     row
 }
 
+/// The state of a run, or `unfinished` if its process was killed.
+pub fn judge_run(run: &StackRunRow) -> &'static str {
+    if is_abandoned(run) { "unfinished" } else { run.state.word() }
+}
+
+fn is_abandoned(run: &StackRunRow) -> bool {
+    let is_finished_plan = run.mode == StackRunMode::Plan && run.state == StackRunState::Planned;
+    !run.state.is_final() && !is_finished_plan && run.process.liveness() == ProcessLiveness::Gone
+}
+
 /// The command or the comment that continues a run which has failed, or whose process is gone.
 pub fn find_next_command(run: &StackRunRow, stacks: &[StackStatusRow]) -> Option<String> {
-    let is_abandoned = run.ended.is_none() && run.process.liveness() == ProcessLiveness::Gone;
-    if !is_abandoned && run.state != StackRunState::Failed || run.successor.is_some() {
+    if !is_abandoned(run) && run.state != StackRunState::Failed || run.successor.is_some() {
         return None;
     }
 

@@ -396,7 +396,8 @@ fn drifts(store: &dyn Store, now: DateTime<Utc>) {
         error: (state == DriftState::Failed).then(|| "Error: no valid credential sources found".to_owned()),
         commit: None,
         run: None,
-        at: now - TimeDelta::hours(3),
+        // The applies before it do not outdate it.
+        at: Utc::now(),
         since: now - TimeDelta::hours(3),
     };
     store

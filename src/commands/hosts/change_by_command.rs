@@ -45,7 +45,7 @@ pub fn change_by_command(
         true if is_failed => ExitKind::Failed,
         true => ExitKind::Done,
     };
-    driver.finish_record(&recorder, &result.outcomes, exit.code());
+    driver.finish_record(&recorder, &result.outcomes, &result.problems, exit.code());
     print_replies(&replies, context, driver)?;
     if !problems.is_empty() {
         ui::problem_view::print_combined_problems(&combined, &problems, mask);

@@ -23,7 +23,7 @@ pub fn show_host_run(run: &str, nodes: &[String], reports: &[ReportFile], contex
         }
     }
     report_file::write(reports, &story)?;
-    let text = || ui::host_runs::render_run(&story, clock::now() - run.started(), Paint::ON);
+    let text = || ui::host_runs::render_run(&story, &runs.list_undos(run), clock::now() - run.started(), Paint::ON);
     ui::print_result(context.output, text, || story.to_plain_value(run))?;
     Ok(ExitKind::Done)
 }

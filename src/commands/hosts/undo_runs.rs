@@ -306,7 +306,7 @@ impl UndoRun<'_> {
         }
 
         let HostRunResult { outcomes, problems } = result;
-        driver.finish_record(&recorder, &outcomes, self.view.choose_exit(&outcomes, &problems).code());
+        driver.finish_record(&recorder, &outcomes, &problems, self.view.choose_exit(&outcomes, &problems).code());
         let exit = self.view.print_outcomes(&self.nodes, &outcomes, problems)?;
         for (node, outcome) in outcomes {
             let total = outcome.with_earlier(self.outcomes.get(&node).unwrap_or(&NodeOutcome::Nothing));

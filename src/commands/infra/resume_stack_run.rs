@@ -7,13 +7,14 @@ use crate::commands::{CliResult, RUN_NAMES};
 use crate::project::stacks::stack_context::{ConcurrencyArgs, StackContext};
 use crate::project::stacks::stack_tree::StackTreeArgs;
 use crate::project::{CliContext, invocation};
+use crate::ui::stack_runs::summarize_error;
 use crate::ui::{self, stack_run_view};
 use std::collections::HashMap;
 use suil_base::core::{Problem, clock, problem::ProblemKind};
 use suil_terraform::stacks::{OrderedStacks, SelectedStack, adopt_run, check_approval, check_returned, rules::is_done};
 use suil_terraform::store::{
-    ProcessIdentity, ProcessLiveness, StackRunFilter, StackRunMode, StackRunRow, StackRunState, StackStatusRow,
-    StoreLock,
+    AuditAction, AuditEntry, ProcessIdentity, ProcessLiveness, StackRunFilter, StackRunMode, StackRunRow,
+    StackRunState, StackState, StackStatusRow, Store, StoreLock, new_id,
 };
 
 /// Continue a run that failed or was interrupted
@@ -70,6 +71,7 @@ pub fn resume_stack_run(options: &ResumeStackRunOptions, context: &CliContext) -
         &ProcessIdentity::current(&stack_context.environment.user),
         &invocation::format_user_at_host(),
     )?;
+    note_earlier_attempts(&*stack_context.store, &run, &rows)?;
     ui::print_stderr(&format!(
         "resuming run {}: the {} that {} began at {}\n",
         run.id,
@@ -101,6 +103,34 @@ pub fn resume_stack_run(options: &ResumeStackRunOptions, context: &CliContext) -
         }
     };
     command.apply_approved_plans(&bases, PlanReview::BeforeFailure)
+}
+
+/// The run will overwrite its results, so the audit log keeps which stacks had failed or were interrupted.
+fn note_earlier_attempts(store: &dyn Store, run: &StackRunRow, rows: &[StackStatusRow]) -> Result<(), Problem> {
+    let outcomes = store.outcomes(&run.id)?;
+    let describe = |row: &StackStatusRow| {
+        let mut errors =
+            outcomes.iter().filter(|outcome| outcome.stack == row.stack).filter_map(|outcome| outcome.error.as_deref());
+        let reason = match (row.state, errors.next_back()) {
+            (StackState::Failed, Some(error)) => format!("it had failed: {}", summarize_error(error)),
+            (StackState::Failed, None) => "it had failed".to_owned(),
+            (StackState::Applying | StackState::Unknown, _) => {
+                "it was interrupted, and may have changed resources until then".to_owned()
+            }
+            _ => return None,
+        };
+        Some(AuditEntry {
+            id: new_id(),
+            at: clock::now(),
+            action: AuditAction::Resume,
+            who: invocation::format_user_at_host(),
+            repo: run.repo.clone(),
+            stack: row.stack.clone(),
+            run: Some(run.id.clone()),
+            reason,
+        })
+    };
+    store.add_audit_entries(&Vec::from_iter(rows.iter().filter_map(describe)))
 }
 
 /// Returns the run to continue.

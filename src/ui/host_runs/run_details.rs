@@ -3,7 +3,9 @@
 use super::run_words::{describe_result, format_origin, format_sign, list_details, list_errors, list_output};
 use super::{format_outcome, format_purpose};
 use crate::ui::{
-    Paint, plan,
+    Paint,
+    node_names::fold_names,
+    plan,
     terminal_text::{clean_line, format_age, format_duration},
 };
 use chrono::TimeDelta;
@@ -23,8 +25,8 @@ pub enum RunReader {
     Others,
 }
 
-/// The run as a whole, then each node; nodes with equal results are grouped.
-pub fn render_run(story: &RunReport, ago: TimeDelta, paint: Paint) -> String {
+/// The run as a whole, then each node; nodes with equal results are grouped. `undos` are the later runs that have taken it back, with their nodes.
+pub fn render_run(story: &RunReport, undos: &[(String, Vec<String>)], ago: TimeDelta, paint: Paint) -> String {
     let head = &story.head;
     let mut out = format!("{}\n", paint.heading(&format!("run {}", head.id)));
     let mut line = |label: &str, words: String| {
@@ -44,7 +46,14 @@ pub fn render_run(story: &RunReport, ago: TimeDelta, paint: Paint) -> String {
     line("suil", known("suil"));
     line("took", head.seconds.map(format_duration).unwrap_or_default());
     line("outcome", format_outcome(head));
-    head.problems.iter().for_each(|problem| line("problem", problem.clone()));
+    for error in &story.errors {
+        line("problem", error.what.clone());
+        error.notes.iter().for_each(|note| line("note", note.clone()));
+        line("help", error.help.clone().unwrap_or_default());
+    }
+    for (undo, nodes) in undos {
+        line("undone", format!("by run {undo} on {}", fold_names(nodes.iter().map(String::as_str)).join(", ")));
+    }
     line("exit", head.exit.map(|exit| exit.to_string()).unwrap_or_default());
     for (names, body) in group_nodes(&story.nodes, RunReader::Owner, paint) {
         let names: Vec<&str> = names.iter().map(|node| node.node.as_str()).collect();

@@ -75,7 +75,7 @@ async function showView() {
   if (shown !== current) return;
 
   announcer.textContent = document.title;
-  if (asked.has("node")) main.querySelector(".cause")?.scrollIntoView({ block: "nearest" });
+  main.querySelector(asked.has("node") ? ".cause" : ".explained")?.scrollIntoView({ block: "nearest" });
 }
 
 // Loads the view again. Only the answer to the newest request is used.

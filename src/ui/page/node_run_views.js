@@ -27,14 +27,14 @@ const nodeRunView = {
 
 function nodeRunPage(answer, selectedNode) {
   const { run, groups } = answer;
-  const describeUndo = (undo) => h("div.problem", { "data-colour": "warn" }, h("b", "Undone"), ` on ${undo.names} by run `, nodeRunLink(undo.run));
+  const describeUndo = (undo) => h("div.problem", { "data-colour": "warn" }, h("b", "Undone"), ` on ${undo.names} `, undo.run ? ["by run ", nodeRunLink(undo.run)] : "from another clone");
 
   return [
     head([nameMode(run.mode), " ", h("span.id", run.id)], stateChip(run.result)),
     row(fact("by", run.by), fact("command", run.command ? h("code", run.command) : null), fact("reason", run.reason), fact("started", when(run.started)),
       fact("took", answer.took), fact("commit", run.commit ? h("code", { title: run.commit }, run.commit.slice(0, 10)) : null)),
     Object.keys(run.counts).length ? h("p.tally", stateStrip(run.counts)) : null,
-    run.problems.map((what) => problemBox({ what })), answer.undone_by.map(describeUndo),
+    answer.errors.map((error) => problemBox(error)), answer.undone_by.map(describeUndo),
     selectedNode && answer.nodes > 1 ? h("p.hint", `Only ${selectedNode} is shown. `, h("a", { href: link.nodeRun(run.id) }, `Show all ${plural(answer.nodes, "node")}`)) : null,
     groups.length ? groups.map((group, at) => nodeGroup(group, at < OPEN_GROUPS)) : nothing("It had no nodes."),
     moreButton(answer, groups.length),

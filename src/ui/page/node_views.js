@@ -13,8 +13,8 @@ const nodeRows = (nodes) => table(["Node", "Role", "System", "Facts", "Last run"
   node.last_run ? h("a", { href: link.nodeRun(node.last_run.id, node.name) }, when(node.last_run.started)) : muted("–"), h("div", nodeState(node))]));
 
 const nodesView = listView({
-  title: "Nodes", path: () => "nodes", key: "nodes", buildRows: nodeRows, buildNotice: (answer) => problems(answer.problems), none: ["No node matches."],
-  filters: { q: searcher("Filter nodes"), state: selector("State", ["failed", "not reached", "unproven", "on hold", "differs", "running"]) },
+  title: "Nodes", path: () => "nodes", key: "nodes", buildRows: nodeRows, buildNotice: (answer) => problems(answer.problems ?? []), none: ["No node matches."],
+  filters: { q: searcher("Filter nodes"), state: selector("State", ["failed", "not reached", "failing", "unproven", "on hold", "differs", "undone", "running"]) },
 });
 
 const nodeView = {
@@ -49,7 +49,7 @@ function nodePage(node, modules, modulesError, selection) {
 const showValue = (value) => h("code.value", typeof value === "string" && value ? value : JSON.stringify(value));
 
 function nodeModule({ name, data, resources, problems: found }, selection) {
-  const showPlace = (at) => at ? h("code", formatPlace(at)) : null;
+  const showPlace = (at) => at ? h("code.place", formatPlace(at)) : null;
   const valueRows = (one) => {
     const isSelected = one.key === selection.key;
     const button = h("button.link", { type: "button", "aria-expanded": String(isSelected), title: "Show the layers of this value", onclick: () => choose({ key: isSelected ? null : one.key }) }, h("code", one.key));

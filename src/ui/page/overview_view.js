@@ -2,11 +2,13 @@
 
 const hasStacks = ({ infra, hosts }) => Boolean(infra.stacks || infra.runs.length || infra.locks.count || !hosts);
 
+const isChecking = ({ infra, hosts }) => infra.checking || hosts?.problems === null;
+
 const overviewView = {
   title: "Overview",
   async load() {
     const { value, text } = await api(scoped("overview"));
-    return { text, build: () => overviewPage(value), overview: value };
+    return { text, build: () => overviewPage(value), overview: value, isPending: isChecking(value) };
   },
 };
 
@@ -20,7 +22,8 @@ function overviewPage(overview) {
     infra.cycles ? h("div.problem", h("b", `${plural(infra.cycles, "cycle")} in the graph: these stacks cannot be ordered.`), " ", h("a", { href: place("graph") }, "See the graph")) : null,
     h("div.tiles", hosts ? nodeTiles(hosts) : null, showsStacks ? stackTiles(infra) : null),
     attention.length ? section("Needs attention", null, h("ul.attention", attention.map(attentionGroup)))
-      : mistakes.length || infra.cycles ? null : h("p.calm", "Nothing needs attention."),
+      : mistakes.length || infra.cycles || isChecking(overview) ? null : h("p.calm", "Nothing needs attention."),
+    isChecking(overview) ? h("p.note", "The workspace is still being checked…") : null,
     hosts ? section("Node runs", null, hosts.runs.length ? nodeRunRows(hosts.runs) : nothing("No run yet.", "suil plan --node '*'")) : null,
     showsStacks ? section("Stack runs", null, infra.runs.length ? runRows(infra.runs) : nothing("No run yet.", "suil infra plan --all")) : null,
   ];
@@ -41,12 +44,14 @@ const stackTiles = ({ drift, locks, ...infra }) => [
 
 // The page with the cause: the run if there is one, with the node or the stack selected.
 function findCause(kind, { name, run }) {
+  if (kind === "run") return link.nodeRun(run);
   if (kind === "node") return run ? link.nodeRun(run, name) : link.node(name);
   return run ? link.run(run, name) : link.stack(name);
 }
 
 function findFullList(kind, state) {
   if (kind === "node") return place("nodes", { state });
+  if (kind === "run") return place("node-runs", { result: state });
   const lists = { failed: ["runs", { mode: "apply", state }], drifted: ["drift", { state }], unchecked: ["drift"], locked: ["locks"] };
   return lists[state] ? place(...lists[state]) : null;
 }

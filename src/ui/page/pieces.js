@@ -1,8 +1,8 @@
 // The pieces from which the views are built. All words about runs, nodes and stacks come from the server.
 
 const TONES = {
-  good: ["clean", "pass", "done"],
-  bad: ["drifted", "fail", "broken", "not reached", "in doubt", "unfinished"],
+  good: ["clean", "complete", "pass", "done"],
+  bad: ["drifted", "failing", "unfinished_destroy", "fail", "broken", "not reached", "in doubt", "unfinished"],
   warn: ["warn", "unconfirmed", "no_state", "partial", "provisional", "unproven", "unchecked", "left behind", "on hold", "locked", "differs", "refused", "stopped", "undone"],
   busy: ["running"],
 };

@@ -1,9 +1,11 @@
 // The views of runs over stacks.
 
+const runDuration = (run) => run.result === "unfinished" ? "" : took(run.started, run.ended);
+
 // With `stack`, each link selects that stack in its run.
 const runRows = (runs, stack) => table(["Run", "What", "State", "Stacks", "By", "Started", "Took"], runs.map((run) => [
-  runLink(run.id, stack), run.mode, stateChip(run.state), stateStrip(run.stacks, "no stacks"), h("span", run.who, run.reason ? h("small", run.reason) : null),
-  when(run.started), took(run.started, run.ended)]));
+  runLink(run.id, stack), run.mode, stateChip(run.result), stateStrip(run.stacks, "no stacks"), h("span", run.who, run.reason ? h("small", run.reason) : null),
+  when(run.started), runDuration(run)]));
 
 const runsView = listView({
   title: "Stack runs", path: () => "runs", key: "runs", buildRows: runRows, none: ["No run matches.", "suil infra plan --all"],
@@ -26,15 +28,16 @@ function runPage(run, selected, texts) {
   const { process } = run;
 
   return [
-    head([run.mode, " ", h("span.id", shortId(run.id))], stateChip(run.state), h("span.space"), me.login && run.pr ? runActions(run) : null,
+    head([run.mode, " ", h("span.id", shortId(run.id))], stateChip(run.result), h("span.space"), me.login && run.pr ? runActions(run) : null,
       h("a.main.quiet", { href: place("graph", { run: run.id }) }, "On the graph")),
     row(fact("run", copied(run.id, "id")), fact("repository", repo), fact("pull request", pullLink(run.repo, run.pr)), fact("by", run.who), fact("started by", run.trigger),
-      fact("started", when(run.started)), fact("took", took(run.started, run.ended)), fact("commit", run.commit ? h("code", { title: run.commit }, run.commit.slice(0, 10)) : null),
+      fact("started", when(run.started)), fact("took", runDuration(run)), fact("commit", run.commit ? h("code", { title: run.commit }, run.commit.slice(0, 10)) : null),
       fact("reason", run.reason), fact("process", run.ended || process.host === "github" ? null : `${process.pid} on ${process.host} (${process.life})`),
       fact("followed by", run.successor ? runLink(run.successor) : null)),
     h("p.tally", stateStrip(run.counts, "no stacks")),
     run.next_command ? h("div.problem",
-      h("b", run.ended ? `This run failed. After you have repaired the cause, ${run.pr ? "comment" : "run"}:` : "Its process no longer exists."), command(run.next_command)) : null,
+      h("b", run.result === "failed" ? `This run failed. After you have repaired the cause, ${run.pr ? "comment" : "run"}:` : "Its process no longer exists."), command(run.next_command)) : null,
+    run.resumed.map((entry) => h("div.problem", { "data-colour": "warn" }, h("b", "Resumed"), ` by ${entry.who} `, when(entry.at), " with ", stackLink(entry.stack), ": ", entry.reason)),
     h("div.waves", waves.map(([wave, stacks]) => h("section.wave", h("h3", "wave ", wave, h("span.count", stacks.length)), stacks.map((stack) => stackCard(stack, stack === selected))))),
     selected ? stackDrawer(selected, texts) : null,
   ];

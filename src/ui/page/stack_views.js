@@ -4,10 +4,11 @@ const SIGN_TONES = { "+": "good", "-": "bad", "~": "warn", "±": "warn", "-/+": 
 const MOST_PLAN_LINES = 3000;
 
 // The `brief` of a phase or of a drift check: `+1 ~2`, or the first line of its error.
-function briefResult({ brief, error }) {
+function briefResult({ brief, error, summary }) {
   if (error) return h("small.reason", brief);
   if (brief === "none") return muted("no changes");
-  return h("span.sums", brief.split(" ").map((word) => h("span.sum", { "data-colour": SIGN_TONES[word[0]] ?? "quiet" }, word)));
+  const title = Object.entries(summary).filter(([, count]) => count).map(([name, count]) => `${name.replace("_", " ")}: ${count}`).join(", ");
+  return h("span.sums", { title }, brief.split(" ").map((word) => h("span.sum", { "data-colour": SIGN_TONES[word[0]] ?? "quiet" }, word)));
 }
 
 // Lines of Terraform, coloured by their signs.
@@ -16,6 +17,10 @@ function signedLines(lines) {
   const shown = lines.slice(0, MOST_PLAN_LINES).map((line) => h("span", { "data-colour": SIGN_TONES[line.trimStart().split(" ")[0]] ?? null }, line + "\n"));
   return h("pre.plan", shown, lines.length > shown.length ? muted(`… ${lines.length - shown.length} more lines`) : null);
 }
+
+// What a check for drift has found says nothing about a stack that was applied since.
+const driftState = (drift) => drift.outdated ? "applied since" : drift.state.replace("_", " ");
+const driftChip = (drift) => chip(driftState(drift), drift.outdated ? "quiet" : findTone(drift.state));
 
 const lockHolder = ({ process }) => process.host === "github" ? "GitHub Actions"
   : h("span", `${process.pid} on ${process.host} `, chip(process.life, { alive: "good", gone: "warn" }[process.life]));
@@ -28,13 +33,13 @@ function lockRows(locks) {
 }
 
 const driftRows = (rows) => table(["Stack", "State", "Difference", "Since", "Checked"], rows.map((one) => [
-  stackLink(one.stack), stateChip(one.state),
+  stackLink(one.stack), driftChip(one),
   h("span", briefResult(one), one.changes.slice(0, 3).map((line) => h("small", h("code", line))), one.changes.length > 3 ? h("small", `and ${one.changes.length - 3} more`) : null),
   when(one.since), when(one.at)]));
 
-const stackRows = (stacks) => table(["Stack", "Environment", "Wave", "State", "Drift", "Lock"], stacks.map((stack) => [
+const stackRows = (stacks) => table(["Stack", "Environment", "Wave", "State file", "Last apply", "Drift", "Lock"], stacks.map((stack) => [
   stackLink(stack.key), stack.environment, stack.wave ?? "–", stack.state ? h("code", stack.state) : muted("not known"),
-  stack.drift ? stateChip(stack.drift.state) : muted("–"), stack.lock ? chip(stack.lock.who, "warn") : muted("–")]));
+  stack.last_apply ? stateChip(stack.last_apply) : muted("–"), stack.drift ? driftChip(stack.drift) : muted("–"), stack.lock ? chip(stack.lock.who, "warn") : muted("–")]));
 
 const moduleRows = (modules) => table(["Module", "Kind", "Pinned", "Newest", "Behind", "Used by"], modules.map((module) => [
   h("a", { href: link.module(module.key) }, module.key), module.kind, module.ref ? h("code", module.ref) : muted("–"),
@@ -93,19 +98,21 @@ const stackView = {
 
 function stackPage(stack) {
   const { drift, lock, seen } = stack, state = stack.state ?? seen?.state;
+  const failed = stack.last.apply?.error ? stack.last.apply : null, hasDrift = drift && !drift.outdated && drift.state !== "clean";
   const modules = stack.depends_on.filter((edge) => edge.type === "uses_module");
 
   return [
-    head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, lock ? stateChip("locked") : null, drift ? stateChip(drift.state) : null,
+    head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, failed ? stateChip("failed") : null, lock ? stateChip("locked") : null, hasDrift ? driftChip(drift) : null,
       h("span.space"), h("a.main.quiet", { href: place("graph", { select: "stack:" + stack.key }) }, "On the graph")),
     seen?.removed_at ? h("div.problem", h("b", "It was removed from the tree"), " ", when(seen.removed_at), ". Its state may still exist.",
       command("suil infra destroy --removed --stacks " + stack.key)) : null,
     lock ? h("div.problem", { "data-colour": "warn" }, h("b", `Locked by ${lock.who}`), " ", when(lock.taken), lock.reason ? ": " + lock.reason : "", " in run ", runLink(lock.run, stack.key),
       lock.process.life === "gone" ? command(`suil infra unlock ${stack.key} --reason TEXT`) : null) : null,
-    drift && drift.state !== "clean" ? driftBox(drift) : null,
+    failed ? h("div.problem", h("b", "Its last apply failed"), " ", when(failed.ended), " in run ", runLink(failed.run, stack.key), h("p", failed.brief)) : null,
+    hasDrift ? driftBox(drift) : null,
     stack.warnings.map((one) => h("p.warning", one.message, one.at ? h("span.at", `${one.at.file}:${one.at.line}`) : null)),
     h("div.tiles", ["plan", "apply", "destroy"].map((phase) => lastPhaseTile(stack, phase)),
-      tile("Drift", drift?.state.replace("_", " ") ?? "never checked", drift ? when(drift.at) : null, null, drift?.state === "drifted" ? "bad" : null), tile("Wave", stack.wave, "of the whole graph")),
+      tile("Drift", drift ? driftState(drift) : "never checked", drift ? when(drift.at) : null, null, hasDrift ? findTone(drift.state) : null), tile("Wave", stack.wave, "of the whole graph")),
     h("dl", fact("state", state ? copied(state, "state") : null), fact("folder", stack.layer ?? stack.path), fact("instance", stack.instance), fact("workspace", stack.workspace),
       fact("backend", stack.backend?.type ?? seen?.backend), fact("tool", stack.tool ? `${stack.tool} ${stack.tool_version}`.trim() : null),
       fact("var files", stack.config?.var_files?.join(", ")), fact("watches", stack.watch_paths?.join(", ")), fact("first seen", seen ? when(seen.first_seen) : null)),
@@ -145,7 +152,7 @@ const graphPageView = {
 function graphPage(graph) {
   const byStack = (rows) => new Map(rows.map((one) => [one.stack, one]));
   const view = graphView(graph, {
-    run: graph.run ? byStack(graph.run.stacks) : null, locks: byStack(graph.locks), drift: byStack(graph.drift), link: link.stack, nodeLink: link.node,
+    run: graph.run ? byStack(graph.run.stacks) : null, locks: byStack(graph.locks), drift: byStack(graph.drift.filter((one) => !one.outdated)), link: link.stack, nodeLink: link.node,
     look: parseLook(readAddress().asked), changed: writeToAddress, frame: current.graphView?.frame(),
   });
 
@@ -162,7 +169,7 @@ function graphBanner({ run, sha, cycles }) {
 
   if (run) {
     const counts = Object.fromEntries(Object.entries(Object.groupBy(run.stacks, (one) => one.state)).map(([state, stacks]) => [state, stacks.length]));
-    return h("div.banner", h("span", run.mode, " ", runLink(run.id)), stateChip(run.state), stateStrip(counts, "no stacks"), h("span.space"), revision, h("a", { href: place("graph") }, "Leave the run"));
+    return h("div.banner", h("span", run.mode, " ", runLink(run.id)), stateChip(run.result), stateStrip(counts, "no stacks"), h("span.space"), revision, h("a", { href: place("graph") }, "Leave the run"));
   }
   if (ref) return h("div.banner", revision);
   return cycles.length ? h("div.banner.bad", "Cycle: " + cycles.map((cycle) => cycle.join(" → ")).join("; ")) : null;

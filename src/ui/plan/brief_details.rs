@@ -34,21 +34,25 @@ pub fn name_module(operation: &Operation) -> String {
     Vec::from_iter(operation.list_modules().map(String::as_str)).join(", ")
 }
 
-/// Returns the masked diff of the content. If the old content was only a package's default, a labelled note stands for it.
-pub fn compare_content(
-    operation: &Operation,
-    mask: &Mask,
-) -> (Option<(&'static str, String)>, Vec<(DiffLineKind, String)>) {
-    let Some(diff) = &operation.change.diff.text else { return (None, Vec::new()) };
+#[derive(Default)]
+pub struct ContentDiff {
+    /// A labelled note that stands for the old content, if that was only a package's default.
+    pub old_file: Option<(&'static str, String)>,
+    pub lines: Vec<(DiffLineKind, String)>,
+}
+
+/// Returns the masked diff of the content.
+pub fn compare_content(operation: &Operation, mask: &Mask) -> ContentDiff {
+    let Some(diff) = &operation.change.diff.text else { return ContentDiff::default() };
     let (mut before, after) = diff.redacted(mask);
 
-    let mut note = None;
+    let mut old_file = None;
     if operation.replaces_packaged_default {
         let lines = format_count(diff.before.lines().count(), "line");
-        note = Some(("old file", format!("the package's default, {lines}")));
+        old_file = Some(("old file", format!("the package's default, {lines}")));
         before.clear();
     }
-    (note, count_encoded_lines(&compare_texts(&before, &after)))
+    ContentDiff { old_file, lines: count_encoded_lines(&compare_texts(&before, &after)) }
 }
 
 /// The labelled lines below an operation.

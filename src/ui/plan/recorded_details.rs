@@ -16,7 +16,7 @@ const MAX_WIDTH: usize = 1000;
 
 /// The diff of the content and the notes. The record has the attributes in its plan.
 pub fn describe_operation(operation: &Operation, mask: &Mask) -> Vec<DetailLine> {
-    let (old_file, content) = brief_details::compare_content(operation, mask);
+    let brief_details::ContentDiff { old_file, lines: content } = brief_details::compare_content(operation, mask);
     let diff = content.iter().map(|(kind, text)| build_line(to_detail_kind(*kind), &kind.render(text, Paint::OFF)));
 
     let access = operation.change.guards_access.then(|| ("access", ACCESS_NOTE.to_owned()));

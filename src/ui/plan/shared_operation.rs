@@ -61,7 +61,7 @@ impl<'a> SharedOperation<'a> {
             let text = [show(&attribute.name), value(&attribute.before), value(&attribute.after)].join("\n");
             texts.push((PartKind::Attribute(n), text));
         }
-        let (old_file, content) = brief_details::compare_content(operation, mask);
+        let brief_details::ContentDiff { old_file, lines: content } = brief_details::compare_content(operation, mask);
         texts.extend(old_file.map(|(label, text)| (PartKind::Note(label), format!("{text}; `--full` shows them"))));
         texts.extend(content.into_iter().map(|(kind, text)| (PartKind::Diff(kind), text)));
         let notes = brief_details::list_brief_notes(operation, mask);

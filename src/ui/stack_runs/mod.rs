@@ -11,6 +11,15 @@ use suil_base::core::OrderBy;
 use suil_base::core::clock::format_timestamp;
 use suil_terraform::store::{AuditEntry, StackRunRow, StackStateCounts, StoreLock};
 
+/// The width of a reason in a list.
+pub const REASON_WIDTH: usize = 200;
+
+/// Terraform's first error, or else the first line.
+pub fn summarize_error(error: &str) -> String {
+    let first = error.split_once("Error: ").map_or(error, |(_, rest)| rest);
+    cut_line(first.trim().lines().next().unwrap_or_default(), REASON_WIDTH)
+}
+
 /// The number of characters of an id in lists: the time in milliseconds.
 const SHORT: usize = 13;
 

@@ -93,7 +93,7 @@ fn a_failed_node_leads_to_its_step_with_the_output_and_the_diff_and_no_secret() 
     let search = served.fleet.sandbox.command_of("grep", &["-rl", SECRET, ".runs", "facts"]).output().expect("grep");
     assert_eq!(search.status.code(), Some(1), "{search:?}");
 
-    // A plan repairs nothing.
+    // A plan with work repairs nothing.
     served.suil("plan --node *", 0);
     wait_for_attention(&served, &["failed n00", "differs n00", "differs n01"]);
 }
@@ -109,6 +109,79 @@ fn the_node_that_has_stopped_a_rollout_comes_before_those_that_it_has_stopped() 
 
     wait_for_attention(&served, &["failed n01", "not reached n00", "not reached n02"]);
     assert_eq!(served.wait_for_answer("/v1/nodes?state=failed", |_| true)["total"], 3);
+}
+
+#[test]
+fn a_failure_is_settled_once_a_plan_of_all_modules_finds_nothing_to_do() {
+    let served = ServedFleet::start(1);
+    served.fail_migration();
+    served.fleet.sandbox.remove_node_file("fail");
+
+    // As if a colleague had repaired it.
+    let repair = served.suil("apply --node n00 --confirm", 0);
+    fs::remove_dir_all(served.fleet.sandbox.path().join(".runs").join(repair)).expect("a record");
+    let partial = served.suil("plan --node n00 --module shop", 0);
+    served.wait_for_answer("/v1/node-runs", |runs| {
+        runs["runs"][0]["id"] == partial && runs["runs"][0]["mode"] == "dry run"
+    });
+    wait_for_attention(&served, &["failed n00"]);
+
+    served.suil("plan --node n00", 0);
+    wait_for_attention(&served, &[]);
+}
+
+#[test]
+fn a_hook_that_fails_after_its_nodes_are_done_needs_attention_and_shows_its_output() {
+    let served = ServedFleet::start(1);
+    served.set_data("workers: 3");
+    let role = served.fleet.sandbox.read("data/roles/demo.yaml");
+    served
+        .fleet
+        .sandbox
+        .write("data/roles/demo.yaml", &format!("{role}after_batch: [sh, -c, 'echo still drained; exit 4']\n"));
+    let id = served.suil("apply --node n00 --confirm", 1);
+
+    wait_for_attention(&served, &[&format!("failed {id}")]);
+    let error = &read_groups(&served, &id)["errors"][0];
+    assert_eq!(error["notes"][0], "it printed: still drained");
+    assert!(text(&error["place"]).starts_with("data/roles/demo.yaml:") && error["help"].is_string(), "{error}");
+    assert!(served.fleet.suil("runs show").expect(0).stdout.contains("it printed: still drained"));
+
+    served.set_data("workers: 4");
+    served.suil("apply --node n00 --confirm", 0);
+    wait_for_attention(&served, &[]);
+}
+
+#[test]
+fn what_status_has_found_needs_attention_until_it_finds_the_nodes_well() {
+    let served = ServedFleet::start(2);
+    let config = served.fleet.sandbox.read_node_file("n00.conf");
+    served.fleet.sandbox.write_node_file("n00.conf", "workers = 0\n");
+    served.fleet.stop_node("n01");
+    served.suil("status", 1);
+
+    let items = wait_for_attention(&served, &["not reached n01", "failing n00"]);
+    assert_eq!(items[1]["reason"], "the health check `shop` fails");
+
+    served.fleet.sandbox.write_node_file("n00.conf", &config);
+    served.fleet.sandbox.remove_node_file("down-n01");
+    served.suil("status", 0);
+    wait_for_attention(&served, &[]);
+}
+
+#[test]
+fn no_answer_that_knows_of_an_edit_has_the_check_of_the_earlier_data() {
+    let served = ServedFleet::start(1);
+    served.wait_for_answer("/v1/overview", |overview| overview["hosts"]["problems"] == json!([]));
+
+    // Slow code makes the check last longer than a request. The new node shows when the server has seen the edits.
+    let slow = "def resources(config):\n    fail(len([n for n in range(3000) if str(n).endswith('7')]))\n";
+    served.fleet.sandbox.module("shop", "workers = t.int(), token = t.secret()", slow);
+    served.fleet.add_node("n01", "role: demo\nsite: berlin");
+
+    let is_checked = |overview: &Value| overview["hosts"]["nodes"] == 2 && !overview["hosts"]["problems"].is_null();
+    let overview = served.wait_for_answer("/v1/overview", is_checked);
+    assert_eq!(overview["hosts"]["problems"][0]["file"], "modules/shop/code/main.star", "{}", overview["hosts"]);
 }
 
 #[test]
@@ -151,6 +224,16 @@ fn a_run_shows_what_it_has_undone_itself_and_which_run_has_undone_it_later() {
     let undo = served.suil("undo --node n00 --confirm", 0);
     let run = served.wait_for_answer(&format!("/v1/node-runs/{good}/groups"), |run| run["undone_by"] != json!([]));
     assert_eq!(run["undone_by"], json!([{"run": undo, "names": "n00"}]));
+    wait_for_attention(&served, &["undone n00"]);
+    let shown = served.fleet.suil(&format!("runs show {good}")).expect(0).stdout;
+    assert!(shown.contains(&format!("  undone   by run {undo} on n00\n")), "{shown}");
+
+    // As in the clone that has made the apply, if a colleague has undone it.
+    fs::remove_dir_all(served.fleet.sandbox.path().join(".runs").join(&undo)).expect("a record");
+    served.suil("status", 0);
+    let path = format!("/v1/node-runs/{good}/groups");
+    served.wait_for_answer(&path, |run| run["undone_by"] == json!([{"run": null, "names": "n00"}]));
+    wait_for_attention(&served, &["undone n00"]);
 
     served.set_data("workers: 0");
     let group = &read_groups(&served, &served.suil("apply --node * --confirm", 1))["groups"][0];

@@ -73,6 +73,7 @@ fn the_api_tells_what_its_manual_says_and_no_plaintext() {
     let (workspace, manual) = (served_workspace::nodes_and_stacks(), manual());
     let node_run = with_node_run(&workspace);
     let server = WebServer::start(&workspace.path(), &[]);
+    wait_until("the data is checked", || server.get("/v1/nodes").json().get("problems") != Some(&PlainValue::Null));
     let mut found: BTreeMap<&str, BTreeSet<KeyPath>> = BTreeMap::new();
     let mut wrong = Vec::new();
     // A workspace in which nodes and layers read from each other.
@@ -413,6 +414,21 @@ fn a_stack_has_its_edges_its_lock_and_what_came_last() {
     assert_eq!(text(&same, "key"), "stacks/cluster:prod", "the id of the store names it, too");
     let gone = server.get("/v1/stacks/stacks%2Flegacy").json();
     assert!(gone.get_path(&["seen", "removed_at"]).is_some_and(|at| at.as_str().is_some()), "{}", gone.to_json());
+}
+
+#[test]
+fn a_run_whose_process_is_gone_is_unfinished_and_can_be_resumed() {
+    let workspace = served_workspace::only_stacks();
+    let store = suil_terraform::store::open(None, &workspace.path()).expect("a store");
+    let alive = store.run(&workspace.going).expect("readable").expect("a run").process;
+    let server = WebServer::start(&workspace.path(), &[]);
+    let read_run = || server.get(&format!("/v1/runs/{}", workspace.going)).json();
+    assert_eq!((text(&read_run(), "result"), read_run().get("next_command")), ("planning", Some(&PlainValue::Null)));
+
+    let gone = suil_terraform::store::ProcessIdentity { start: format!("{}0", alive.start), ..alive.clone() };
+    assert!(store.adopt(&workspace.going, &alive, &gone, "anna@desk").expect("written"));
+    assert_eq!(text(&read_run(), "result"), "unfinished");
+    assert_eq!(text(&read_run(), "next_command"), "suil infra plan --stacks stacks/dns:prod,stacks/dns:staging");
 }
 
 #[test]

@@ -98,7 +98,7 @@ fn the_overview_leads_to_what_has_drifted_and_failed_and_an_open_graph_follows()
     wait_for_words(&browser, &["Drifted since"]);
     assert_eq!(browser.run("return [suil.view.camera(), document.activeElement.tagName]"), json!([camera, "CANVAS"]));
 
-    tree.stack("db", "resource \"terraform_data\" \"new\" {\n  provisioner \"local-exec\" { command = \"echo disk is full; false\" }\n}\n");
+    tree.stack("db", "resource \"terraform_data\" \"new\" {\n  provisioner \"local-exec\" { command = \"test -e ../../room || { echo disk is full; false; }\" }\n}\n");
     tree.infra("apply --stacks stacks/db --fresh --confirm").expect(1);
     tree.edit("stacks/web/main.tf", "input = 1", "input = 2");
     see(
@@ -115,6 +115,17 @@ fn the_overview_leads_to_what_has_drifted_and_failed_and_an_open_graph_follows()
     look_at(&browser, "stacks-failed");
     see(&browser, &server, "stacks/stacks%2Ffiles", &["Drifted, first seen", drifted]);
     look_at(&browser, "stacks-drifted");
+
+    see(&browser, &server, "stacks/stacks%2Fdb", &["Its last apply failed"]);
+    tab_to(&browser, "…");
+    browser.keys(ENTER);
+    tree.write("room", "");
+    tree.infra("resume --confirm").expect(0);
+    wait_for_words(&browser, &["1 applied", "it had failed: local-exec provisioner error"]);
+
+    tree.apply_all();
+    see(&browser, &server, "", &["Nothing needs attention"]);
+    see(&browser, &server, "drift", &["applied since"]);
 }
 
 /// It ends when this is dropped.

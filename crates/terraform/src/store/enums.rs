@@ -147,6 +147,8 @@ words! {
         Apply = "apply",
         /// The destruction of a stack begins.
         Destroy = "destroy",
+        /// A run continues with a stack that had failed or was interrupted. Its new results replace the old ones.
+        Resume = "resume",
         /// Someone without permission wrote a command.
         CommandIgnored = "command_ignored",
         /// The configuration of the default branch is invalid, so the last valid one stays in force.

@@ -458,7 +458,12 @@ impl ApplyRound<'_> {
         let earlier = self.finished.outcomes().iter().filter(|(_, outcome)| outcome.is_failure());
         let earlier = earlier.map(|(node, outcome)| (node.clone(), outcome.clone()));
         let all: Vec<(String, NodeOutcome)> = earlier.chain(result.outcomes.iter().cloned()).collect();
-        self.driver.finish_record(recorder, &all, self.frontend.choose_exit_code(self.driver, result));
+        self.driver.finish_record(
+            recorder,
+            &all,
+            &result.problems,
+            self.frontend.choose_exit_code(self.driver, result),
+        );
         result.problems.extend(self.frontend.write_reports(recorder).err());
     }
 }

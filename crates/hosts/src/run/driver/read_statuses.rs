@@ -5,6 +5,7 @@ use super::{HostDriver, SelectedTargets};
 use crate::catalogue::{Catalogue, FactSource, NodeEntry, NodeSelection};
 use crate::run::for_each_node::NodeResult;
 use crate::run::history::node_status::NodeStatus;
+use crate::run::record::attention_note::{AttentionNote, NotedFault};
 use crate::run::rounds::RoundSchedule;
 use crate::run::status_reader::{needs_lookups, read_status};
 use std::collections::{BTreeSet, HashSet};
@@ -18,11 +19,29 @@ impl HostDriver {
         looked_up?;
 
         let statuses = self.visit_selected(selected, "connecting", read_status)?;
-        for NodeResult { node, answer, .. } in &statuses {
-            let Ok(NodeStatus { hold, unproven_run, .. }) = answer else { continue };
-            self.update_note(node, |note| (note.hold, note.unproven_run) = (hold.clone(), unproven_run.clone()));
-        }
+        statuses.iter().for_each(|status| self.note_status(status));
         Ok(statuses)
+    }
+
+    fn note_status(&self, NodeResult { node, answer, .. }: &NodeResult<NodeStatus>) {
+        let mask = self.mask();
+        match answer {
+            Ok(status) => {
+                let failures = Vec::from_iter(status.health.failures.iter().map(|failure| failure.text.as_str()));
+                let seen = AttentionNote {
+                    hold: status.hold.clone(),
+                    unproven_run: status.unproven_run.clone(),
+                    undone_run: status.undone_run.clone(),
+                    failing: (!failures.is_empty()).then(|| NotedFault::new(&failures.join("; "), mask)),
+                    unreachable: None,
+                };
+                self.update_note(node, |note| *note = seen);
+            }
+            Err(_) if self.cancellation.is_requested() => {}
+            Err(failure) => {
+                self.update_note(node, |note| note.unreachable = Some(NotedFault::new(&failure.problem.what, mask)))
+            }
+        }
     }
 
     /// A health check may contain a looked-up address, so it gets the same facts as in a run. Each node reports the problems of

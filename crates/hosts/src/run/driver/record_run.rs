@@ -59,8 +59,12 @@ impl HostDriver {
     fn note_planned_nodes(&self, plan: &Plan) {
         // A node with a problem may not have been read at all.
         for node in plan.nodes.iter().filter(|node| node.problems.is_empty() || node.hold.is_some()) {
-            let seen = AttentionNote { hold: node.hold.as_deref().cloned(), unproven_run: node.unproven_run.clone() };
-            self.update_note(&node.node, |note| *note = seen);
+            self.update_note(&node.node, |note| {
+                note.hold = node.hold.as_deref().cloned();
+                note.unproven_run.clone_from(&node.unproven_run);
+                note.unreachable = None;
+                note.undone_run.take_if(|_| self.options.modules.is_empty() && !node.has_work());
+            });
         }
     }
 
@@ -70,8 +74,13 @@ impl HostDriver {
                 (_, Some(NodeHealth::Unproven)) => {
                     self.update_note(node, |note| note.unproven_run = Some(run.to_owned()))
                 }
-                (NodeOutcome::Done { .. }, _) | (_, Some(NodeHealth::Works | NodeHealth::Recovered)) => {
-                    self.update_note(node, |note| note.unproven_run = None);
+                (NodeOutcome::Done { .. }, _) => {
+                    self.update_note(node, |note| {
+                        *note = AttentionNote { hold: note.hold.take(), ..AttentionNote::default() }
+                    });
+                }
+                (_, Some(NodeHealth::Works | NodeHealth::Recovered)) => {
+                    self.update_note(node, |note| note.unproven_run = None)
                 }
                 _ => {}
             }
@@ -95,7 +104,7 @@ impl HostDriver {
 
     /// Records a run without nodes, so that the records of all shards can be merged.
     pub fn record_empty_run(&self, selection: &PlainValue) -> Result<(), Problem> {
-        self.finish_record(&*self.begin_record(selection, &Plan::default(), &[], &[])?, &[], 0);
+        self.finish_record(&*self.begin_record(selection, &Plan::default(), &[], &[])?, &[], &[], 0);
         Ok(())
     }
 
@@ -105,11 +114,17 @@ impl HostDriver {
     }
 
     /// Completes the record, and removes old records. A failure does not affect the run.
-    pub fn finish_record(&self, recorder: &RunRecorder, outcomes: &[(String, NodeOutcome)], exit: u8) {
+    pub fn finish_record(
+        &self,
+        recorder: &RunRecorder,
+        outcomes: &[(String, NodeOutcome)],
+        problems: &[Problem],
+        exit: u8,
+    ) {
         if self.options.mode != RunMode::Command {
             self.note_checked_nodes(&recorder.to_record().id, outcomes);
         }
-        recorder.finish(outcomes, exit);
+        recorder.finish(outcomes, problems, exit);
 
         let workspace = &self.context.workspace;
         if let Err(problem) = prune_records(workspace.root(), workspace.run_retention(), clock::now(), false, &|node| {

@@ -1,5 +1,5 @@
-//! `facts/<node>/attention` has the hold and the unproven run of a node, as this clone last saw them. The node itself
-//! stores both, but `suil serve` connects to no node.
+//! `facts/<node>/attention` has what this clone last saw on a node that needs attention, such as its hold. `suil serve`
+//! connects to no node, so it reads these notes.
 //!
 //! No run depends on a note, so a read-only workspace or a damaged note is no error.
 
@@ -7,7 +7,7 @@ use super::facts_folder::FactsFolder;
 use crate::plan::node_memory::NodeHold;
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
-use suil_base::core::{Mask, file};
+use suil_base::core::{Mask, clock, file};
 
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[serde(default)]
@@ -15,6 +15,24 @@ pub struct AttentionNote {
     pub hold: Option<NodeHold>,
     /// The id of a run whose checks have not passed.
     pub unproven_run: Option<String>,
+    /// The id of its last apply, if that was undone.
+    pub undone_run: Option<String>,
+    /// Why `suil status` has called it failing, and why it could not ask it.
+    pub failing: Option<NotedFault>,
+    pub unreachable: Option<NotedFault>,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NotedFault {
+    pub reason: String,
+    /// `2026-11-30T02:54:46Z`
+    pub seen: String,
+}
+
+impl NotedFault {
+    pub fn new(reason: &str, mask: &Mask) -> NotedFault {
+        NotedFault { reason: mask.apply(reason), seen: clock::format_timestamp(clock::now()) }
+    }
 }
 
 fn find_path(root: &Path, node: &str) -> PathBuf {

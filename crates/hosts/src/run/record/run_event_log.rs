@@ -57,8 +57,8 @@ impl NodeTimes {
     }
 }
 
-/// A problem of a node with all its lines. The summary has only the first.
-pub(crate) fn describe_problem(node: &str, problem: &Problem) -> PlainValue {
+/// A problem of a node or of the whole run, with all its lines. The summary has only the first.
+pub(crate) fn describe_problem(node: Option<&str>, problem: &Problem) -> PlainValue {
     let describe_note = |note: &ProblemNote| match note.place {
         Some(place) => format!("{} {place}", note.text),
         None => note.text.clone(),

@@ -10,6 +10,7 @@ use crate::run::RunMode;
 use crate::run::node_outcome::{NodeOutcome, OUTCOME_NAMES};
 use crate::run::observer::{HostRunEvent, HostRunObserver};
 use chrono::{DateTime, Utc};
+use indexmap::IndexSet;
 use parking_lot::Mutex;
 use std::fs;
 use std::io::{BufWriter, Write};
@@ -17,7 +18,7 @@ use std::os::unix::fs::OpenOptionsExt;
 use std::path::{Path, PathBuf};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
-use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_lock::FileLock};
+use suil_base::core::{Mask, PlainValue, Problem, clock, file, file_lock::FileLock, problem::ProblemKind};
 
 /// The number of nodes up to which a record has a folder for each node.
 const MAX_NODE_FOLDERS: usize = 100;
@@ -181,11 +182,13 @@ impl RunRecorder {
     }
 
     /// Closes `events.jsonl`, and writes `summary.yaml` with one entry per node, in the order of the catalogue. `exit`
-    /// is suil's exit code.
-    pub fn finish(&self, outcomes: &[(String, NodeOutcome)], exit: u8) {
+    /// is suil's exit code, and `problems` are those of the whole run.
+    pub fn finish(&self, outcomes: &[(String, NodeOutcome)], problems: &[Problem], exit: u8) {
         for (node, outcome) in outcomes {
-            outcome.problems().into_iter().for_each(|problem| self.append(&describe_problem(node, problem)));
+            outcome.problems().into_iter().for_each(|problem| self.append(&describe_problem(Some(node), problem)));
         }
+        let errors = Vec::from_iter(problems.iter().filter(|problem| problem.kind != ProblemKind::Warning));
+        errors.iter().for_each(|problem| self.append(&describe_problem(None, problem)));
 
         let ended = PlainValue::from(clock::format_timestamp(clock::now()));
         let seconds = round_to_milliseconds((self.before + self.begun.elapsed()).as_secs_f64());
@@ -200,7 +203,9 @@ impl RunRecorder {
         let first = [("event", PlainValue::from("end")), ("at", ended.clone())];
         self.append(&first.into_iter().chain(figures.clone()).collect());
         let first = [("version", PlainValue::Int(VERSION)), ("ended", ended)];
-        let beside: PlainValue = self.beside.lock().iter().map(PlainValue::from).collect();
+        let mut beside = IndexSet::<String>::from_iter(self.beside.lock().drain(..));
+        beside.extend(errors.iter().map(|problem| problem.what.clone()));
+        let beside: PlainValue = beside.into_iter().map(PlainValue::from).collect();
         let head: PlainValue = first.into_iter().chain(figures).chain([("problems", beside)]).collect();
         if let Err(problem) = self.write_summary(&head, outcomes) {
             self.report_failure(problem);

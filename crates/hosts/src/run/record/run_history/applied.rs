@@ -107,6 +107,17 @@ impl RunHistory {
         Ok(None)
     }
 
+    /// The id of each later undo of `run`, with the nodes on which it has taken that run back. Broken records are skipped.
+    pub fn list_undos(&self, run: &RunRecord) -> Vec<(String, Vec<String>)> {
+        let later = self.all().iter().take_while(|later| *later != run);
+        let describe = |undo: &RunRecord| {
+            let undone = undo.list_undone_runs().ok()?.into_iter().filter(|(id, _)| *id == run.id);
+            let nodes = Vec::from_iter(undone.map(|(_, node)| node));
+            (!nodes.is_empty()).then(|| (undo.id.clone(), nodes))
+        };
+        later.filter(|later| later.is_command().unwrap_or(false)).filter_map(describe).collect()
+    }
+
     /// The newest run that applied its plan.
     pub fn last_applied(&self) -> Result<Option<&RunRecord>, Problem> {
         for run in self.all() {

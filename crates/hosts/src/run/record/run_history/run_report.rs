@@ -15,6 +15,8 @@ pub struct RunReport {
     pub head: RunSummary,
     /// When it began: `2026-11-30T02:54:46Z`.
     pub started: String,
+    /// The problems of `head` with all their lines.
+    pub errors: Vec<RecordedProblem>,
     /// In the order of the catalogue.
     pub nodes: Vec<NodeReport>,
 }
@@ -162,7 +164,8 @@ impl RunRecord {
                 step.details = details.find_operation(&node, position);
             }
 
-            let (seconds, errors) = (told.seconds.get(node.as_str()).copied(), told.list_problems(&node, &end));
+            let (seconds, errors) =
+                (told.seconds.get(node.as_str()).copied(), told.list_problems(Some(&node), &end.problems));
             let checks = details.find_checks(&node).unwrap_or_default();
             nodes.push(NodeReport { node, end, seconds, checks, errors, steps, ..NodeReport::default() });
         }
@@ -177,7 +180,8 @@ impl RunRecord {
             };
             node.modules = get_texts(&entry, "modules");
         }
-        Ok(RunReport { head, started: clock::format_timestamp(self.started()), nodes })
+        let errors = told.list_problems(None, &head.problems);
+        Ok(RunReport { head, errors, started: clock::format_timestamp(self.started()), nodes })
     }
 }
 
@@ -189,9 +193,9 @@ struct OperationEvents<'a> {
     begun: HashMap<&'a str, i64>,
     started: HashSet<(&'a str, i64)>,
     undone: HashSet<(&'a str, i64)>,
-    /// The time of each node, and the events of its problems.
     seconds: HashMap<&'a str, f64>,
-    problems: HashMap<&'a str, Vec<&'a PlainValue>>,
+    /// By node; `None` for the whole run.
+    problems: HashMap<Option<&'a str>, Vec<&'a PlainValue>>,
     /// The events that name the operations which a node may undo by itself.
     unproven: HashMap<&'a str, Vec<&'a PlainValue>>,
 }
@@ -201,6 +205,10 @@ impl<'a> OperationEvents<'a> {
         let mut told = OperationEvents::default();
         for event in events {
             let word = |key: &str| event.get(key).and_then(PlainValue::as_str);
+            if word("event") == Some("problem") {
+                told.problems.entry(word("node")).or_default().push(event);
+            }
+
             let Some(node) = word("node") else { continue };
             match word("event") {
                 Some("undone") => {
@@ -210,7 +218,6 @@ impl<'a> OperationEvents<'a> {
                 Some("finished") => {
                     told.seconds.extend(event.get("seconds").and_then(to_number).map(|took| (node, took)))
                 }
-                Some("problem") => told.problems.entry(node).or_default().push(event),
                 _ => {}
             }
 
@@ -230,15 +237,15 @@ impl<'a> OperationEvents<'a> {
     }
 
     /// A problem without an event has only its first line.
-    fn list_problems(&self, node: &str, end: &RecordedOutcome) -> Vec<RecordedProblem> {
+    fn list_problems(&self, node: Option<&str>, first_lines: &[String]) -> Vec<RecordedProblem> {
         let complete = |what: &String| {
-            let mut events = self.problems.get(node).into_iter().flatten();
+            let mut events = self.problems.get(&node).into_iter().flatten();
             match events.rfind(|event| get_text(event, "problem") == *what) {
                 Some(event) => RecordedProblem::from_event(event),
                 None => RecordedProblem { what: what.clone(), ..RecordedProblem::default() },
             }
         };
-        end.problems.iter().map(complete).collect()
+        first_lines.iter().map(complete).collect()
     }
 
     /// An operation that is done is still in doubt if the node may have undone it after it lost suil.
@@ -329,6 +336,7 @@ impl RunReport {
     pub fn to_plain_value(&self, run: &RunRecord) -> PlainValue {
         PlainValue::from_iter([
             ("run", self.head.to_plain_value(run)),
+            ("errors", PlainValue::from_serialize(&self.errors)),
             ("nodes", self.nodes.iter().map(NodeReport::to_plain_value).collect()),
         ])
     }

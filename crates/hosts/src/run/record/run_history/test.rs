@@ -82,7 +82,7 @@ fn what_a_record_writes_is_read_back_and_a_run_that_goes_on_is_told() {
     let run = runs.latest().expect("a run");
     assert!(run.is_running());
     assert_eq!(run.summary_file().expect("readable"), None);
-    record.finish(&[("a".to_owned(), NodeOutcome::Done { operations: 2, health: None })], 0);
+    record.finish(&[("a".to_owned(), NodeOutcome::Done { operations: 2, health: None })], &[], 0);
     drop(record);
     assert!(!run.is_running());
     let about = run.metadata().expect("readable").expect("about");
@@ -167,9 +167,9 @@ fn the_order_of_runs_does_not_depend_on_the_clock() {
     // The clock was two days ahead, was corrected, and was then reset to its first day.
     let times = ["2026-12-02T03:00:00Z", "2026-11-30T03:00:00Z", "1969-12-31T23:59:59Z", "2026-12-02T03:00:00Z"];
     for time in times {
-        record(&room, at(time)).finish(&[], 0);
+        record(&room, at(time)).finish(&[], &[], 0);
     }
-    record(&room, at("2026-12-02T03:00:01Z")).finish(&[], 0);
+    record(&room, at("2026-12-02T03:00:01Z")).finish(&[], &[], 0);
     let runs = RunHistory::open(room.path()).expect("runs");
     let started: Vec<String> = runs.all().iter().map(|run| clock::format_timestamp(run.started())).collect();
     let expected = ["2026-12-02T03:00:01Z", times[3], times[2], times[1], times[0], "2026-11-30T02:54:46Z"];
