@@ -83,6 +83,11 @@ fn cover_line<'a>(line: &'a str, cover: &dyn Fn(&str) -> String) -> Cow<'a, str>
 
 /// For a setting with the name of a secret: false if its value is harmless all the same.
 fn is_secret(name: &str, value: &str) -> bool {
+    // The placeholder of the mask only looks like a setting.
+    if name.trim_end().ends_with("‹secret") {
+        return false;
+    }
+
     let word = value.trim_end_matches([',', ';']).trim();
     let path = word.trim_matches(['"', '\'']).trim_start_matches("unix:");
     // `passwd: files systemd` of nsswitch.conf.
@@ -108,6 +113,7 @@ mod tests {
             ("    stats auth admin:CANARY", "    stats auth *"),
             ("user kim insecure-password canary", "user kim insecure-password *"),
             ("machine a.test password Canary1 login kim", "machine a.test password *"),
+            ("for ‹secret 5050c279629d› password=CANARY", "for ‹secret 5050c279629d› password=*"),
             ("BasicAuth kim canary", "BasicAuth *"),
             ("PresharedKey = CANARY=", "PresharedKey = *"),
             ("  remote_password CANARY", "  remote_password *"),
@@ -130,6 +136,7 @@ mod tests {
             "keepalive = 10",
             "bypass = 10.0.0.0/8",
             "secret_name: public",
+            "no table for ‹secret 5050c279629d› in the database",
         ] {
             assert_eq!(cover_named_secrets(text, &|_| "*".to_owned()), text);
         }
