@@ -1,7 +1,7 @@
 //! Caches what the lists need of the runs over nodes. The record of a run that has ended no longer changes, so it is read once.
 
 use parking_lot::Mutex;
-use std::collections::{HashMap, HashSet};
+use std::collections::{BTreeSet, HashMap, HashSet};
 use std::hash::Hash;
 use std::path::Path;
 use std::sync::Arc;
@@ -39,11 +39,11 @@ impl CachedHostRun {
         self.head.as_ref().is_ok_and(|head| head.mode == mode.as_str())
     }
 
-    /// True for a plan of all modules of its nodes.
-    pub fn is_whole_plan(&self) -> bool {
-        let has_all_modules =
-            |head: &RunSummary| head.about.get("selection").is_some_and(|all| all.get_list("modules").is_empty());
-        self.has_mode(RunMode::DryRun) && self.head.as_ref().is_ok_and(has_all_modules)
+    /// The modules of `--module`; none for a run of all modules.
+    pub fn list_selected_modules(&self) -> BTreeSet<String> {
+        let selection = self.head.as_ref().ok().and_then(|head| head.about.get("selection"));
+        let modules = selection.into_iter().flat_map(|selection| selection.get_list("modules"));
+        modules.filter_map(|module| module.as_str()).map(str::to_owned).collect()
     }
 
     /// On a file system without locks, a run that is at work looks unfinished, but its events grow.

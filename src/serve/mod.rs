@@ -15,6 +15,7 @@ pub mod manage_keys;
 mod metrics;
 mod module_routes;
 mod module_versions;
+mod node_history;
 mod node_overview;
 mod node_routes;
 mod node_run_routes;

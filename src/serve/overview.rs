@@ -6,7 +6,7 @@ use super::host_cache::{HostCache, HostSnapshot};
 use super::node_run_routes::host_run_to_plain_value;
 use super::run_routes::runs_to_plain_value;
 use super::server_state::ServerState;
-use super::stack_attention::{explain_drift, explain_left_behind, explain_lock, list_failed_stacks};
+use super::stack_attention::{explain_drift, explain_left_behind, explain_lock, list_failed_hooks, list_failed_stacks};
 use super::stack_words::LastDriftCheck;
 use crate::ui::output::problem_to_plain_value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -62,6 +62,7 @@ fn summarize_stacks(server: &ServerState, visible: &VisibleRepos) -> Result<(Pla
         };
         drift = LastDriftCheck::judge_all(&**store, rows)?;
         attention = list_failed_stacks(&**store, repos.clone())?;
+        attention.extend(list_failed_hooks(&**store, &repo)?);
 
         let newest = store.runs(&StackRunFilter { repos, limit: Some(FEW as u32), ..StackRunFilter::default() })?;
         runs = runs_to_plain_value(&**store, &newest)?;

@@ -1,8 +1,9 @@
 //! The routes for runs over stacks, the results of their stacks, and the audit log.
 
 use super::server_state::ServerState;
+use super::stack_attention::list_incidents;
 use super::stack_routes;
-use super::stack_words::{find_next_command, judge_run, outcome_to_plain_value};
+use super::stack_words::{find_next_command, judge_run, judge_stack, outcome_to_plain_value};
 use axum::Extension;
 use axum::extract::State;
 use std::collections::BTreeMap;
@@ -15,8 +16,7 @@ use suil_github::pull::pull_view::LoadedRun;
 use suil_github::server::authentication::VisibleRepos;
 use suil_github::server::runner_api::{self, RunnerCall};
 use suil_terraform::store::{
-    AuditAction, AuditEntry, StackCheck, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow,
-    StackRunState, Store,
+    AuditEntry, StackCheck, StackOutcome, StackPhase, StackRunFilter, StackRunMode, StackRunRow, StackRunState, Store,
 };
 
 /// The largest number of audit entries that are read to find a cursor.
@@ -132,6 +132,7 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
     let next_command = find_next_command(&run, &stacks);
     let stacks = stacks.into_iter().map(|stack| {
         let mut row = PlainValue::from_serialize(&stack);
+        row.set("result", judge_stack(&run, &stack));
         if let Some(log) = jobs.as_ref().and_then(|jobs| jobs.find_log(&stack.stack)) {
             row.set("log", PlainValue::from(log));
         }
@@ -149,9 +150,7 @@ fn read_run(server: &ServerState, visible: &VisibleRepos, id: &str) -> Result<Pl
     whole.set("result", judge_run(&run));
     whole.set("next_command", next_command);
 
-    let resumed =
-        store.audit(None, Some(id), DEEPEST as u32)?.into_iter().filter(|entry| entry.action == AuditAction::Resume);
-    whole.set("resumed", resumed.map(|entry| PlainValue::from_serialize(&entry)).collect::<PlainValue>());
+    whole.set("incidents", PlainValue::from_serialize(&list_incidents(&*store, id)?));
     whole.set("stacks", stacks);
     Ok(whole)
 }

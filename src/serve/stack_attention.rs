@@ -5,12 +5,13 @@ use crate::ui::{
     stack_runs::{REASON_WIDTH, format_plan_counts, summarize_error},
     terminal_text::cut_line,
 };
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use suil_base::core::Problem;
 use suil_base::core::plural::format_count;
 use suil_terraform::stacks::LeftBehindStack;
 use suil_terraform::store::{
-    DriftRow, DriftState, ProcessLiveness, StackRunFilter, StackRunMode, StackRunState, Store, StoreLock,
+    AuditAction, AuditEntry, DriftRow, DriftState, ProcessLiveness, StackRunFilter, StackRunMode, StackRunState, Store,
+    StoreLock,
 };
 
 /// The number of failed applies that are searched for stacks which have not recovered.
@@ -33,6 +34,32 @@ pub fn list_failed_stacks(store: &dyn Store, repos: Option<Vec<String>>) -> Resu
         }
     }
     Ok(failed.into_values().collect())
+}
+
+/// The entries of the audit log that tell what the results of a run do not: a failed hook, and a failure before a `resume`.
+pub fn list_incidents(store: &dyn Store, run: &str) -> Result<Vec<AuditEntry>, Problem> {
+    let mut entries = store.audit(None, Some(run), u32::MAX)?;
+    entries.retain(|entry| matches!(entry.action, AuditAction::Resume | AuditAction::HookFailed));
+    Ok(entries)
+}
+
+/// The stacks whose last apply has succeeded, but not the hook after it.
+pub fn list_failed_hooks(store: &dyn Store, repo: &str) -> Result<Vec<Attention>, Problem> {
+    let applies = store.last_applies(repo)?;
+    // Ids sort by their time.
+    let runs = BTreeSet::from_iter(applies.values().map(|last| last.run.as_str()));
+
+    let mut failed = Vec::new();
+    for run in runs.into_iter().rev().take(FAILED_RUNS as usize) {
+        for entry in list_incidents(store, run)?.into_iter().filter(|entry| entry.action == AuditAction::HookFailed) {
+            if applies.get(&entry.stack).is_some_and(|last| last.run == run) {
+                let reason = cut_line(entry.reason.lines().next().unwrap_or_default(), REASON_WIDTH);
+                let attention = Attention::new(&entry.stack, AttentionState::Failed, reason);
+                failed.push(Attention { run: entry.run, since: Some(entry.at), ..attention });
+            }
+        }
+    }
+    Ok(failed)
 }
 
 /// Returns `None` for a stack that is clean.

@@ -61,6 +61,12 @@ pub fn judge_run(run: &StackRunRow) -> &'static str {
     if is_abandoned(run) { "unfinished" } else { run.state.word() }
 }
 
+/// The same for a stack of the run.
+pub fn judge_stack(run: &StackRunRow, stack: &StackStatusRow) -> &'static str {
+    let is_at_work = matches!(stack.state, StackState::Planning | StackState::Applying);
+    if is_at_work && is_abandoned(run) { "unfinished" } else { stack.state.word() }
+}
+
 fn is_abandoned(run: &StackRunRow) -> bool {
     let is_finished_plan = run.mode == StackRunMode::Plan && run.state == StackRunState::Planned;
     !run.state.is_final() && !is_finished_plan && run.process.liveness() == ProcessLiveness::Gone

@@ -8,7 +8,7 @@ use suil_base::core::{Mask, PlainValue, clock};
 use suil_base::git::WorkPresence;
 use suil_hosts::node::NodeFailure;
 use suil_hosts::plan::health::HealthFailure;
-use suil_hosts::plan::node_memory::{AppliedRun, ApplyResult};
+use suil_hosts::plan::node_memory::AppliedRun;
 use suil_hosts::run::for_each_node::NodeResult;
 use suil_hosts::run::history::node_status::{NodeStatus, StatusVerdict};
 
@@ -85,11 +85,7 @@ fn list_notes(node: &str, status: &NodeStatus) -> Vec<String> {
 }
 
 fn list_run_notes(node: &str, run: &AppliedRun) -> Vec<String> {
-    let mut notes = match run.result {
-        ApplyResult::Done => Vec::new(),
-        ApplyResult::Failed => vec![format!("{} failed", run.name())],
-        ApplyResult::Unfinished => vec![format!("{} was interrupted, or is still running", run.name())],
-    };
+    let mut notes = Vec::from_iter(run.describe_failure());
 
     if let Some(git) = run.git.as_ref().filter(|git| !git.uncommitted.is_empty()) {
         notes.push(format!("applied with uncommitted changes to {}", git.uncommitted.join(", ")));

@@ -14,7 +14,7 @@ use suil_base::core::{Problem, clock, problem::ProblemKind};
 use suil_terraform::stacks::{OrderedStacks, SelectedStack, adopt_run, check_approval, check_returned, rules::is_done};
 use suil_terraform::store::{
     AuditAction, AuditEntry, ProcessIdentity, ProcessLiveness, StackRunFilter, StackRunMode, StackRunRow,
-    StackRunState, StackState, StackStatusRow, Store, StoreLock, new_id,
+    StackRunState, StackState, StackStatusRow, Store, StoreLock,
 };
 
 /// Continue a run that failed or was interrupted
@@ -119,16 +119,8 @@ fn note_earlier_attempts(store: &dyn Store, run: &StackRunRow, rows: &[StackStat
             }
             _ => return None,
         };
-        Some(AuditEntry {
-            id: new_id(),
-            at: clock::now(),
-            action: AuditAction::Resume,
-            who: invocation::format_user_at_host(),
-            repo: run.repo.clone(),
-            stack: row.stack.clone(),
-            run: Some(run.id.clone()),
-            reason,
-        })
+        let entry = AuditEntry::about_stack(run, &row.stack, AuditAction::Resume, &reason);
+        Some(AuditEntry { who: invocation::format_user_at_host(), ..entry })
     };
     store.add_audit_entries(&Vec::from_iter(rows.iter().filter_map(describe)))
 }

@@ -37,10 +37,16 @@ function runPage(run, selected, texts) {
     h("p.tally", stateStrip(run.counts, "no stacks")),
     run.next_command ? h("div.problem",
       h("b", run.result === "failed" ? `This run failed. After you have repaired the cause, ${run.pr ? "comment" : "run"}:` : "Its process no longer exists."), command(run.next_command)) : null,
-    run.resumed.map((entry) => h("div.problem", { "data-colour": "warn" }, h("b", "Resumed"), ` by ${entry.who} `, when(entry.at), " with ", stackLink(entry.stack), ": ", entry.reason)),
+    run.incidents.map(incidentBox),
     h("div.waves", waves.map(([wave, stacks]) => h("section.wave", h("h3", "wave ", wave, h("span.count", stacks.length)), stacks.map((stack) => stackCard(stack, stack === selected))))),
     selected ? stackDrawer(selected, texts) : null,
   ];
+}
+
+function incidentBox({ action: kind, who, at, stack, reason }) {
+  if (kind === "resume") return h("div.problem", { "data-colour": "warn" }, h("b", "Resumed"), ` by ${who} `, when(at), " with ", stackLink(stack), ": ", reason);
+  const [what, ...output] = reason.split("\n");
+  return problemBox({ what, notes: output.length ? [output.join("\n") + "\n"] : [] });
 }
 
 function stackCard(stack, isSelected) {
@@ -50,9 +56,9 @@ function stackCard(stack, isSelected) {
     document.querySelector(".drawer.open")?.focus();
   };
 
-  return h("button.card", { type: "button", "data-key": stack.stack, "data-colour": findTone(stack.state), "aria-expanded": String(isSelected), onclick: open },
+  return h("button.card", { type: "button", "data-key": stack.stack, "data-colour": findTone(stack.result), "aria-expanded": String(isSelected), onclick: open },
     h("span.name", nameOf(stack.stack), h("small", folderOf(stack.stack))),
-    h("span.foot", stateChip(stack.state === "planned" && last?.unknown?.length ? "provisional" : stack.state), last?.partial?.length ? stateChip("partial") : null,
+    h("span.foot", stateChip(stack.state === "planned" && last?.unknown?.length ? "provisional" : stack.result), last?.partial?.length ? stateChip("partial") : null,
       last && !last.error ? briefResult(last) : null, stack.checks.some((check) => check.state === "fail") ? chip("check failed", "bad") : null),
     last?.error ? briefResult(last) : stack.blocked_by ? h("small.reason", "blocked by " + stack.blocked_by) : null);
 }
@@ -71,7 +77,7 @@ function stackDrawer(stack, texts) {
   return h("aside.drawer.fixed.open", { "aria-label": "Details of a stack", "data-key": "drawer " + stack.stack, tabindex: -1, onkeydown: (event) => event.key === "Escape" && close() },
     h("button.close", { type: "button", "aria-label": "Close", title: "Close (Esc)", onclick: close }, "×"),
     h("p.kind", "wave ", stack.wave, stack.environment ? [" in ", h("b", stack.environment)] : null), h("h2", stackLink(stack.stack)),
-    h("p", stateChip(stack.state), " ", muted(took(stack.started, stack.ended))),
+    h("p", stateChip(stack.result), " ", stack.result === "unfinished" ? null : muted(took(stack.started, stack.ended))),
     stack.log ? h("p", h("a", { href: stack.log, rel: "noreferrer" }, "Log of the job")) : null,
     stack.blocked_by ? h("p.warning", "Blocked by ", stackLink(stack.blocked_by)) : null,
     stack.phases.toReversed().map(phaseSection),

@@ -19,7 +19,7 @@ function signedLines(lines) {
 }
 
 // What a check for drift has found says nothing about a stack that was applied since.
-const driftState = (drift) => drift.outdated ? "applied since" : drift.state.replace("_", " ");
+const driftState = (drift) => drift.outdated ? "outdated" : drift.state.replace("_", " ");
 const driftChip = (drift) => chip(driftState(drift), drift.outdated ? "quiet" : findTone(drift.state));
 
 const lockHolder = ({ process }) => process.host === "github" ? "GitHub Actions"
@@ -48,7 +48,7 @@ const moduleRows = (modules) => table(["Module", "Kind", "Pinned", "Newest", "Be
   plural(module.stacks, "stack") + (module.modules ? ", " + plural(module.modules, "module") : "")]));
 
 const auditRows = (entries) => table(["When", "Who", "What", "Stack", "Run", "Reason"], entries.map((entry) => [
-  when(entry.at), entry.who, chip(entry.action, { unlock: "warn", destroy: "bad", apply: "accent" }[entry.action]),
+  when(entry.at), entry.who, chip(entry.action, { unlock: "warn", hook_failed: "bad", destroy: "bad", apply: "accent" }[entry.action]),
   entry.stack ? stackLink(entry.stack) : "", entry.run ? runLink(entry.run, entry.stack) : "", entry.reason]));
 
 const stacksView = listView({
@@ -102,7 +102,7 @@ function stackPage(stack) {
   const modules = stack.depends_on.filter((edge) => edge.type === "uses_module");
 
   return [
-    head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, failed ? stateChip("failed") : null, lock ? stateChip("locked") : null, hasDrift ? driftChip(drift) : null,
+    head(copied(stack.key, "key"), stack.environment ? h("span.note", stack.environment) : null, failed ? stateChip("failed") : stack.last_apply && stack.last_apply !== "complete" ? stateChip(stack.last_apply) : null, lock ? stateChip("locked") : null, hasDrift ? driftChip(drift) : null,
       h("span.space"), h("a.main.quiet", { href: place("graph", { select: "stack:" + stack.key }) }, "On the graph")),
     seen?.removed_at ? h("div.problem", h("b", "It was removed from the tree"), " ", when(seen.removed_at), ". Its state may still exist.",
       command("suil infra destroy --removed --stacks " + stack.key)) : null,

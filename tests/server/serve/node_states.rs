@@ -131,6 +131,49 @@ fn a_failure_is_settled_once_a_plan_of_all_modules_finds_nothing_to_do() {
 }
 
 #[test]
+fn a_finding_stays_until_a_run_has_looked_at_its_modules() {
+    let served = ServedFleet::start(2);
+    served.fail_migration();
+    let role = served.fleet.sandbox.read("data/roles/demo.yaml").replace("[shop]", "[shop, idle]");
+    served.fleet.sandbox.module("idle", "", "def resources(config):\n    return []\n");
+    served.fleet.sandbox.write("data/roles/demo.yaml", &role);
+    served.suil("plan --node n01", 0);
+
+    for words in
+        ["plan --node * --module idle", "apply --node * --module idle --confirm", "run --node * --lock -- true"]
+    {
+        let id = served.suil(words, 0);
+        served.wait_for_answer("/v1/node-runs", |runs| runs["runs"][0]["id"] == id);
+        wait_for_attention(&served, &["failed n00", "differs n01"]);
+    }
+
+    // A new cause does not hide behind an old one.
+    served.fleet.stop_node("n00");
+    served.suil("plan --node n00", 1);
+    wait_for_attention(&served, &["failed n00", "not reached n00", "differs n01"]);
+}
+
+#[test]
+fn status_brings_the_failure_of_a_colleague_and_the_repair_of_an_own_failure() {
+    let served = ServedFleet::start(1);
+    let forget = |id: String| fs::remove_dir_all(served.fleet.sandbox.path().join(".runs").join(id)).expect("a record");
+    let foreign = served.fail_migration();
+    forget(foreign.clone());
+    wait_for_attention(&served, &[]);
+
+    served.fleet.suil("status").expect(0);
+    let items = wait_for_attention(&served, &["failed n00"]);
+    assert!(text(&items[0]["reason"]).starts_with(&format!("run {foreign} failed (anna@")), "{}", items[0]);
+
+    let own = served.suil("apply --node n00 --confirm", 1);
+    served.wait_for_answer("/v1/nodes/n00", |node| node["failed_run"]["id"] == own);
+    served.fleet.sandbox.remove_node_file("fail");
+    forget(served.suil("apply --node n00 --confirm", 0));
+    served.fleet.suil("status").expect(0);
+    wait_for_attention(&served, &[]);
+}
+
+#[test]
 fn a_hook_that_fails_after_its_nodes_are_done_needs_attention_and_shows_its_output() {
     let served = ServedFleet::start(1);
     served.set_data("workers: 3");
@@ -163,8 +206,13 @@ fn what_status_has_found_needs_attention_until_it_finds_the_nodes_well() {
     let items = wait_for_attention(&served, &["not reached n01", "failing n00"]);
     assert_eq!(items[1]["reason"], "the health check `shop` fails");
 
+    // An apply does not look at everything that `status` does.
     served.fleet.sandbox.write_node_file("n00.conf", &config);
     served.fleet.sandbox.remove_node_file("down-n01");
+    served.set_data("workers: 3");
+    served.suil("apply --node * --confirm", 0);
+    wait_for_attention(&served, &["failing n00"]);
+
     served.suil("status", 0);
     wait_for_attention(&served, &[]);
 }

@@ -125,7 +125,16 @@ fn the_overview_leads_to_what_has_drifted_and_failed_and_an_open_graph_follows()
 
     tree.apply_all();
     see(&browser, &server, "", &["Nothing needs attention"]);
-    see(&browser, &server, "drift", &["applied since"]);
+    see(&browser, &server, "drift", &["outdated"]);
+
+    tree.write("infra/hooks/post-apply.sh", "#!/bin/bash\necho the inventory said 503; exit 4\n");
+    tree.shell("chmod +x infra/hooks/post-apply.sh").expect(0);
+    tree.edit("stacks/web/main.tf", "input = 2", "input = 3");
+    tree.infra("apply --stacks stacks/web --fresh --confirm").expect(1);
+    see(&browser, &server, "", &["failed with code 4"]);
+    tab_to(&browser, "stacks/web");
+    browser.keys(ENTER);
+    wait_for_words(&browser, &["the inventory said 503"]);
 }
 
 /// It ends when this is dropped.

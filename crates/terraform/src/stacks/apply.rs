@@ -7,7 +7,7 @@ use super::stack_run::{PhaseResult, StackRun};
 use super::stack_status::NewPlan;
 use super::stack_step::{ApplyRecorder, ApplyResult, StackPlan};
 use super::{PlanMetadata, PlanSummary, StackStatus, TerraformFailure, TerraformPlan};
-use crate::store::{OutcomeDetails, StackPhase, StackRunMode, StackRunState, StackState};
+use crate::store::{AuditAction, AuditEntry, OutcomeDetails, StackPhase, StackRunMode, StackRunState, StackState};
 use chrono::{DateTime, Utc};
 use std::collections::BTreeSet;
 use suil_base::core::{Problem, Problems, clock, problem::ProblemKind};
@@ -267,5 +267,10 @@ impl ApplyRecorder for StackRecorder<'_> {
         let text = log.and_then(|log| self.run.choose_log(self.at, log));
         let result = PhaseResult { summary: Some(&plan.summary), text, ..PhaseResult::since(self.started) };
         self.run.record_phase(self.at, self.run.phase(), StackState::Applied, result);
+    }
+
+    fn record_failed_hook(&self, text: &str) -> Result<(), Problem> {
+        let (run, stack) = (&self.run.run, self.run.set.key(self.at));
+        self.run.store.add_audit_entries(&[AuditEntry::about_stack(run, stack, AuditAction::HookFailed, text)])
     }
 }

@@ -149,6 +149,8 @@ words! {
         Destroy = "destroy",
         /// A run continues with a stack that had failed or was interrupted. Its new results replace the old ones.
         Resume = "resume",
+        /// The hook after an apply has failed. The stack remains applied.
+        HookFailed = "hook_failed",
         /// Someone without permission wrote a command.
         CommandIgnored = "command_ignored",
         /// The configuration of the default branch is invalid, so the last valid one stays in force.

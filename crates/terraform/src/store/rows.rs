@@ -314,6 +314,22 @@ pub struct AuditEntry {
     pub reason: String,
 }
 
+impl AuditEntry {
+    /// What has just happened to a stack in this run.
+    pub fn about_stack(run: &StackRunRow, stack: &str, action: AuditAction, reason: &str) -> AuditEntry {
+        AuditEntry {
+            id: super::new_id(),
+            at: suil_base::core::clock::now(),
+            action,
+            who: run.who.clone(),
+            repo: run.repo.clone(),
+            stack: stack.to_owned(),
+            run: Some(run.id.clone()),
+            reason: reason.to_owned(),
+        }
+    }
+}
+
 /// Selects runs. Each field that is set restricts the selection.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct StackRunFilter {

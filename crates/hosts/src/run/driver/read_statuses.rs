@@ -3,9 +3,10 @@
 use super::fact_reader::FactReader;
 use super::{HostDriver, SelectedTargets};
 use crate::catalogue::{Catalogue, FactSource, NodeEntry, NodeSelection};
+use crate::plan::node_memory::AppliedRun;
 use crate::run::for_each_node::NodeResult;
 use crate::run::history::node_status::NodeStatus;
-use crate::run::record::attention_note::{AttentionNote, NotedFault};
+use crate::run::record::attention_note::{AttentionNote, NotedApply, NotedFault};
 use crate::run::rounds::RoundSchedule;
 use crate::run::status_reader::{needs_lookups, read_status};
 use std::collections::{BTreeSet, HashSet};
@@ -28,7 +29,13 @@ impl HostDriver {
         match answer {
             Ok(status) => {
                 let failures = Vec::from_iter(status.health.failures.iter().map(|failure| failure.text.as_str()));
+                let records = self.context.workspace.root().join(".runs");
+                let is_news = |run: &&AppliedRun| {
+                    run.describe_failure().is_some() || run.id.is_empty() || !records.join(&run.id).is_dir()
+                };
+
                 let seen = AttentionNote {
+                    last_apply: status.last_apply.as_ref().filter(is_news).map(|run| NotedApply::new(run, mask)),
                     hold: status.hold.clone(),
                     unproven_run: status.unproven_run.clone(),
                     undone_run: status.undone_run.clone(),

@@ -63,8 +63,17 @@ impl HostDriver {
                 note.hold = node.hold.as_deref().cloned();
                 note.unproven_run.clone_from(&node.unproven_run);
                 note.unreachable = None;
-                note.undone_run.take_if(|_| self.options.modules.is_empty() && !node.has_work());
+                if !node.has_work() {
+                    self.forget_earlier_applies(note);
+                }
             });
+        }
+    }
+
+    /// For a node that is as its data says. A run of only some modules does not show that.
+    fn forget_earlier_applies(&self, note: &mut AttentionNote) {
+        if self.options.modules.is_empty() {
+            (note.last_apply, note.undone_run) = (None, None);
         }
     }
 
@@ -74,11 +83,10 @@ impl HostDriver {
                 (_, Some(NodeHealth::Unproven)) => {
                     self.update_note(node, |note| note.unproven_run = Some(run.to_owned()))
                 }
-                (NodeOutcome::Done { .. }, _) => {
-                    self.update_note(node, |note| {
-                        *note = AttentionNote { hold: note.hold.take(), ..AttentionNote::default() }
-                    });
-                }
+                (NodeOutcome::Done { .. }, _) => self.update_note(node, |note| {
+                    (note.unproven_run, note.unreachable) = (None, None);
+                    self.forget_earlier_applies(note);
+                }),
                 (_, Some(NodeHealth::Works | NodeHealth::Recovered)) => {
                     self.update_note(node, |note| note.unproven_run = None)
                 }

@@ -4,7 +4,7 @@
 //! No run depends on a note, so a read-only workspace or a damaged note is no error.
 
 use super::facts_folder::FactsFolder;
-use crate::plan::node_memory::NodeHold;
+use crate::plan::node_memory::{AppliedRun, NodeHold};
 use serde::{Deserialize, Serialize};
 use std::path::{Path, PathBuf};
 use suil_base::core::{Mask, clock, file};
@@ -15,6 +15,8 @@ pub struct AttentionNote {
     pub hold: Option<NodeHold>,
     /// The id of a run whose checks have not passed.
     pub unproven_run: Option<String>,
+    /// Its last apply, unless that has succeeded and this clone has its record.
+    pub last_apply: Option<NotedApply>,
     /// The id of its last apply, if that was undone.
     pub undone_run: Option<String>,
     /// Why `suil status` has called it failing, and why it could not ask it.
@@ -27,6 +29,24 @@ pub struct NotedFault {
     pub reason: String,
     /// `2026-11-30T02:54:46Z`
     pub seen: String,
+}
+
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NotedApply {
+    pub id: String,
+    /// In seconds since 1970.
+    pub started: i64,
+    /// True if it has succeeded, with all modules.
+    pub is_complete: bool,
+    /// What has become of it, if it has not succeeded.
+    pub failure: Option<String>,
+}
+
+impl NotedApply {
+    pub fn new(run: &AppliedRun, mask: &Mask) -> NotedApply {
+        let failure = run.describe_failure().map(|failure| mask.apply(&format!("{failure} ({})", run.purpose)));
+        NotedApply { id: run.id.clone(), started: run.started, is_complete: run.is_complete(), failure }
+    }
 }
 
 impl NotedFault {

@@ -21,6 +21,8 @@ pub trait ApplyRecorder {
     fn begin_apply(&self) -> Result<bool, Problem>;
     /// The plan is applied, with this log. The hook after the apply has not run yet.
     fn record_apply(&self, plan: &PlanMetadata, log: Option<&str>);
+    /// That hook has failed, with this text.
+    fn record_failed_hook(&self, text: &str) -> Result<(), Problem>;
 }
 
 /// How the apply of a stack ended.
@@ -220,7 +222,10 @@ impl StackStep<'_> {
         recorder.record_apply(metadata, Some(&output));
         let mut problems = session.list_warnings(&output);
         let hook = run_hook(session, &self.run.id, StackHook::PostApply, Some(files));
-        problems.extend(hook.err().map(|failure| failure.problem.note("the stack was applied")));
+        if let Err(failure) = hook {
+            problems.push(failure.problem.note("the stack was applied"));
+            problems.extend(recorder.record_failed_hook(&failure.text).err());
+        }
         problems.extend(self.files.discard(ended).err().map(|problem| problem.kind(ProblemKind::Warning)));
         Ok(ApplyResult::Applied { output, problems })
     }

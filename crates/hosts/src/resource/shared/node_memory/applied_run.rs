@@ -112,6 +112,15 @@ impl AppliedRun {
         if self.id.is_empty() { format!("the apply of {}", self.format_start()) } else { format!("run {}", self.id) }
     }
 
+    /// Returns `None` if it has succeeded.
+    pub fn describe_failure(&self) -> Option<String> {
+        match self.result {
+            ApplyResult::Done => None,
+            ApplyResult::Failed => Some(format!("{} failed", self.name())),
+            ApplyResult::Unfinished => Some(format!("{} was interrupted, or is still running", self.name())),
+        }
+    }
+
     /// True if the node was exactly as its data said afterwards.
     pub fn is_complete(&self) -> bool {
         self.result == ApplyResult::Done && self.modules.is_empty()
