@@ -537,6 +537,7 @@ impl ExampleRecorder {
         for file in ["events.jsonl", "summary.yaml"] {
             self.file(sandbox, &format!("`.runs/latest/{file}`"), &format!(".runs/latest/{file}"));
         }
+        self.same(sandbox, "`suil runs show`, `suil runs merge`", &["runs", "show"], WELL);
         self.record(sandbox, apply, &["apply", "--node", "here", "--confirm"], ILL, false);
         // The undo below runs once for each format.
         for _ in 0..2 {
