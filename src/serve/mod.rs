@@ -213,7 +213,7 @@ async fn run_server(
         ui::print_warnings(&[plain.help(help)], &suil_base::core::Mask::new());
     }
     crate::project::stop_signals::listen_for_stop_signals(cancellation, || ());
-    // The first reading of many records takes a while, so it does not wait for the first request.
+    // Reading many records takes a while, so the server begins before the first request.
     let early = server.clone();
     tokio::task::spawn_blocking(move || {
         let hosts = early.hosts.as_ref()?;

@@ -107,7 +107,7 @@ fn explain_undone(node: &str, id: &str, runs: &[Arc<CachedHostRun>]) -> Attentio
     add_run(Attention::new(node, AttentionState::Undone, format!("run {id} was undone")), id, runs)
 }
 
-/// The run may be that of another clone, which has its record.
+/// Another clone may have made the run, and then only that clone has its record.
 fn add_run(attention: Attention, id: &str, runs: &[Arc<CachedHostRun>]) -> Attention {
     let record = runs.iter().map(|cached| &cached.run).find(|run| run.id == id);
     Attention { run: record.map(|run| run.id.clone()), since: record.map(|run| run.started()), ..attention }

@@ -124,13 +124,13 @@ pub fn list_run_groups(
     Ok(answer)
 }
 
-/// The nodes that have caused a failure come before those that it has stopped.
+/// The node that has failed comes before the nodes that the run then did not reach.
 fn rank_node(node: &NodeReport) -> usize {
     let order = ["failed", "in doubt", "running", "not reached", "done", "planned", "waiting"];
     order.iter().position(|word| *word == node.end.outcome).unwrap_or(order.len())
 }
 
-/// The later undos of the run, each with those of `nodes` on which it has taken the run back. An undo of another clone has no id.
+/// The later undos of the run, each with the `nodes` on which it has taken the run back. An undo of another clone has no id.
 fn list_undos(snapshot: &HostSnapshot, id: &str, nodes: &[NodeReport]) -> PlainValue {
     let own = snapshot
         .runs
@@ -150,7 +150,7 @@ fn list_undos(snapshot: &HostSnapshot, id: &str, nodes: &[NodeReport]) -> PlainV
     by_undo.into_iter().map(describe).collect()
 }
 
-/// The operations and problems are those of the first node.
+/// A group shows the operations and problems of its first node.
 fn describe_group(nodes: &[&NodeReport]) -> PlainValue {
     let Some(first) = nodes.first() else { return PlainValue::Null };
     let describe_node = |node: &&NodeReport| {

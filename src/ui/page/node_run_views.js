@@ -56,7 +56,7 @@ function nodeGroup(group, isOpenAtFirst) {
     h("ol.operations", group.operations.map((operation) => operationItem(operation, errorOf(operation), key, isShort))),
     group.checks.map((line) => h("p.note", line)),
     otherErrors.length ? h("div.cause", otherErrors.map((error) => problemBox(error, group.outcome === "waiting" ? "warn" : "bad"))) : null,
-    h("div.note", isAlone ? h("a", { href: link.node(first.node) }, "Open the node") : disclosure("times " + key, `The lines above are those of ${first.node}. See each node with its time`, times)),
+    h("div.note", isAlone ? h("a", { href: link.node(first.node) }, "Open the node") : disclosure("times " + key, `The lines above are from ${first.node}. See each node with its time`, times)),
   ];
   return h("div.group", { "data-colour": findTone(group.outcome) }, disclosure(key, summary, content, isOpenAtFirst));
 }

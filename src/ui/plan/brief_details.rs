@@ -36,7 +36,7 @@ pub fn name_module(operation: &Operation) -> String {
 
 #[derive(Default)]
 pub struct ContentDiff {
-    /// A labelled note that stands for the old content, if that was only a package's default.
+    /// If the old content was only a package's default, this labelled note is shown instead.
     pub old_file: Option<(&'static str, String)>,
     pub lines: Vec<(DiffLineKind, String)>,
 }

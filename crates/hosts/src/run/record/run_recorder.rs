@@ -182,7 +182,7 @@ impl RunRecorder {
     }
 
     /// Closes `events.jsonl`, and writes `summary.yaml` with one entry per node, in the order of the catalogue. `exit`
-    /// is suil's exit code, and `problems` are those of the whole run.
+    /// is suil's exit code, and `problems` belong to the whole run.
     pub fn finish(&self, outcomes: &[(String, NodeOutcome)], problems: &[Problem], exit: u8) {
         for (node, outcome) in outcomes {
             outcome.problems().into_iter().for_each(|problem| self.append(&describe_problem(Some(node), problem)));
