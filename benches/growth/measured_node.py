@@ -1,6 +1,7 @@
 """A borrowed node whose processor time can be read, and which runs the scripts of cases."""
 
 import contextlib
+import os
 import subprocess
 from collections.abc import Iterator
 from dataclasses import dataclass, replace
@@ -39,14 +40,16 @@ class MeasuredNode:
 
 
 def find_usage_file(node: FleetNode) -> Path:
-    """`tests/fleet/fleet` gives each node a control group, whose name ends in the name of the node."""
+    """`tests/fleet/fleet` gives each node a control group, which is named after the fleet's bridge and the node."""
+    bridge = os.environ.get("FLEET_BRIDGE", "fleet0")
     for address_file in KEY.parent.glob("nodes/*/ip"):
         # Other programs may return their nodes to the fleet meanwhile.
         with contextlib.suppress(FileNotFoundError):
             if address_file.read_text().strip() != node.address:
                 continue
             for hierarchy in ["/sys/fs/cgroup", "/sys/fs/cgroup/unified"]:
-                for usage_file in Path(hierarchy).glob(f"*-{address_file.parent.name}/cpu.stat"):
+                usage_file = Path(hierarchy) / f"{bridge}-{address_file.parent.name}/cpu.stat"
+                if usage_file.exists():
                     return usage_file
     raise SystemExit(f"cannot read the processor time of the node {node.address}: it has no cgroup of version 2")
 

@@ -92,6 +92,8 @@ class Trial:
         seconds_before = self.node.read_processor_seconds()
         operations, own_seconds = self.run_suil(arguments)
         node_seconds = self.node.read_processor_seconds() - seconds_before
+        if node_seconds == 0:
+            raise CaseError(f"the {step} has cost the node no time, so {self.node.usage_file} is not its control group")
         added_bytes = max(0, self.read_journal_bytes() - bytes_before)
 
         self.costs[step] = StepCost(operations, own_seconds, node_seconds, added_bytes)
